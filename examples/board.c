@@ -56,6 +56,7 @@ int main(int argc, char **argv) {
     context = zmq_ctx_new(), broker = connect_to(ZMQ_REQ, args[4]);
     void *proxy = connect_to(ZMQ_SUB, args[5]);
     zmq_setsockopt(proxy, ZMQ_SUBSCRIBE, args[2], strlen(args[2]));
+    zmq_setsockopt(proxy, ZMQ_SUBSCRIBE, "\0heads", 6); /* a post that not everybody may read causes only a wake-up */
     ask("login", 0), ask("channel", 0), ask("publish", 0);
     for (json_int_t last = 0, clock;; zmq_recv(proxy, NULL, 0, 0)) { /* after a publication, or 5 s */
         json_t *posts = ask("history", last), *post;

@@ -20,7 +20,7 @@ function connect(Kind, endpoints, receiveTimeout) {
 
 let broker = connect(Request, brokerAt, 5000);
 const proxy = connect(Subscriber, proxyAt, 2000);
-proxy.subscribe(channel);
+proxy.subscribe(channel, "\0heads"); // a post that not everybody may read causes only a wake-up, under the second topic
 
 // Repeat a request until there is an answer. A request with the same id takes effect once.
 async function ask(service, fields) {
@@ -57,7 +57,7 @@ async function main() {
   await ask("login", { user });
   await ask("channel", { channel, user });
   await ask("publish", { user, channel, message: text });
-  for (let complete = false, checked = 0; ; ) {
+  for (let complete = false, checked = 0, woken = 0; ; ) {
     if (!complete || Date.now() > checked + 2000) { // publications can get lost, the history has all posts
       const page = await ask("history", { channel, desde: wanted - 1 });
       if (page.messages.length) wanted = Math.max(wanted, page.messages[0].seq); // the oldest posts may be gone
@@ -66,6 +66,8 @@ async function main() {
     } else {
       const [topic, body] = await proxy.receive().catch(() => []);
       if (topic?.toString() === channel) complete = show(decode(body)); // "geral2" comes to "geral", too
+      const wakeUp = topic?.toString() === "\0heads" && decode(body).data.users.servers;
+      if (wakeUp && wakeUp !== woken) [complete, woken] = [false, wakeUp];
     }
   }
 }

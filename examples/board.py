@@ -61,10 +61,11 @@ def show(post):  # print a post if it is the next one; return False if an earlie
 
 broker, proxy = connect(zmq.REQ, broker_at), connect(zmq.SUB, proxy_at)
 proxy.subscribe(channel)
+proxy.subscribe("\0heads")  # a post that not everybody may read causes only a wake-up, under this topic
 ask("login", user=user)
 ask("channel", channel=channel, user=user)
 ask("publish", user=user, channel=channel, message=text)
-complete, checked = False, 0.0
+complete, checked, woken = False, 0.0, 0
 while True:
     if not complete or time.monotonic() > checked + 2:  # publications can be lost; the history has every post
         page, checked = ask("history", channel=channel, desde=wanted - 1), time.monotonic()
@@ -74,4 +75,8 @@ while True:
         complete = all(show(post) for post in page["messages"]) and not page["mais"]
     elif proxy.poll(2000):
         topic, body = proxy.recv_multipart()
-        complete = topic != channel.encode() or show(msgpack.unpackb(body))  # topics match by prefix
+        if topic == channel.encode():  # topics match by prefix
+            complete = show(msgpack.unpackb(body))
+        elif topic == b"\0heads":
+            wake_up = msgpack.unpackb(body)["data"]["users"].get("servers", woken)
+            complete, woken = wake_up == woken, wake_up

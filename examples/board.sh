@@ -43,7 +43,8 @@ ask() { # SERVICE FIELDS: repeat until there is an answer; a request with the sa
     done
 }
 
-subscribe() { until open "${proxies[proxy++ % ${#proxies[@]}]}" SUB; do sleep 1; done; printf "\\0\\x$(printf %x $((${#channel} + 1)))\\1%s" "$channel" >&3; }
+# The second topic, \0heads, has the wake-ups for posts that not everybody may read.
+subscribe() { until open "${proxies[proxy++ % ${#proxies[@]}]}" SUB; do sleep 1; done; printf "\\0\\x$(printf %x $((${#channel} + 1)))\\1%s\\0\\7\\1\\0heads" "$channel" >&3; }
 
 me="\"user\":$(quote "$user"),\"channel\":$(quote "$channel")"
 subscribe

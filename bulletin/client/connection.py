@@ -19,6 +19,7 @@ from bulletin.client.web.address import is_web_address
 from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.client.reader import IDLE_POLL_SECONDS, Event, Reader
 from bulletin.core.client.streams import Stream
+from bulletin.core.client.wake_ups import WakeUps
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.languages import ENGLISH
 from bulletin.core.operations.english import VALUES
@@ -149,6 +150,7 @@ class BoardConnection:
         self.call, self.clock = self.caller.call, self.caller.clock
         self.reader = Reader(self.caller, role.now, self._dispatch_event)
         self.exists = self.reader.note_head
+        self._wake_ups = WakeUps(self.caller, self.reader, role.now, self._handle_publication, self._on_gap)
         self.on_event: Callable[[Event], object] | None = None
         """Called with each event of the followed streams; see :class:`~bulletin.core.client.reader.Reader`."""
         self.on_link_change: Callable[[int | None, bool], object] | None = None
@@ -156,6 +158,8 @@ class BoardConnection:
         self.on_heads: Callable[[publications.Heads], object] | None = None
         self.on_change_notice: Callable[[publications.ChangeNotice], object] | None = None
         """Called with each change notice, while a stream is followed. Notices may be lost."""
+        self.on_gap: Callable[[], object] | None = None
+        """Called when heads and change notices were lost for certain."""
         self.proxies = settings.proxies
         """Configured proxies, except those beside another board's configured broker, else learned ones."""
         self.on_proxies_change: Callable[[], object] | None = None
@@ -484,6 +488,11 @@ class BoardConnection:
         except Refusal:
             return  # a format that this version does not know
         self._handle_publication(publication)
+        self._wake_ups.handle_publication(publication)
+
+    def _on_gap(self) -> None:
+        if self.on_gap is not None:
+            self.on_gap()
 
     def _handle_publication(self, publication: publications.Publication) -> None:
         self.reader.handle_publication(publication)
@@ -501,6 +510,8 @@ class BoardConnection:
         self._pool.tick()
         if self._web_events is not None:
             self._connect_web_events()
+        elif self._subscribers:
+            self._wake_ups.tick()
         self.caller.tick()
         self.reader.tick()
         if self._timer is not None and not self.caller and not self.reader.streams:

@@ -63,6 +63,7 @@ func main() {
 	broker = connect(zmq.REQ, args[3])
 	proxy := connect(zmq.SUB, args[4])
 	proxy.SetSubscribe(args[1])
+	proxy.SetSubscribe("\x00heads") // a post that not everybody may read causes only a wake-up
 	ask("login", fields{"user": args[0]})
 	ask("channel", fields{"channel": args[1], "user": args[0]})
 	ask("publish", fields{"user": args[0], "channel": args[1], "message": args[2]})

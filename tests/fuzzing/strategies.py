@@ -45,7 +45,14 @@ def tuples(values: st.SearchStrategy, max_size: int = 4) -> st.SearchStrategy:
 
 _FIELDS = {int: NUMBERS, bytes: BODIES, bool: st.booleans()}
 _HASHES = st.binary(min_size=32, max_size=32)
-_ITEMS = {"append": BODIES, "blobs": BODIES, "offer": _HASHES, "fetch": _HASHES, "report": NUMBERS}
+_ITEMS = {
+    "append": BODIES,
+    "blobs": BODIES,
+    "offer": _HASHES,
+    "fetch": _HASHES,
+    "report": NUMBERS,
+    "online": NAMES,
+}
 
 
 def _messages(kind: str, types: tuple[type, ...]) -> st.SearchStrategy[peers.PeerMessage]:

@@ -237,6 +237,22 @@ class _ExampleTestsMixin:
         expected = [f"#{i['seq']} {i['user']}: {i['message']} (clock {i['clock']})" for i in items]
         self.assertEqual(running.lines, expected)
 
+    def test_example_fetches_after_a_wake_up(self):
+        client, channel, proxy = self.client(), unique_name("canal"), FakeProxy(self.context)
+        running = self.start(unique_name("ana"), channel, "um", proxy.endpoint)
+        proxy.wait_for_subscription("\0heads")
+        running.wait_for("#1 ")
+        delays = []
+        for seq in range(2, 6):
+            self.post(client, channel, "oi")
+            proxy.publish(
+                "\0heads", {"service": "heads", "data": {"channels": {}, "users": {"servers": seq}}}
+            )
+            started = time.monotonic()
+            running.wait_for(f"#{seq} ")
+            delays.append(time.monotonic() - started)
+        self.assertLess(sorted(delays)[1], 1.0, "An example polls only every 2 to 5 s.")
+
     def test_example_prints_the_error_and_exits_when_refused(self):
         name = unique_name("ana")
         running = self.start(name, name, "Oi")

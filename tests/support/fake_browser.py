@@ -133,4 +133,6 @@ class WebTestCase(SynchronousTestCase):
         return connection
 
     def listen(self, **query):
-        return self.request("/api/events?" + urlencode(query, doseq=True))
+        stream = self.request("/api/events?" + urlencode(query, doseq=True))
+        self.pass_time(0.1)  # a poll admits it
+        return stream

@@ -68,6 +68,10 @@ class People:
         if not self._is_refreshing and (self._stale_users or notice.settings):
             self._board.start(self._refresh_stale())
 
+    def on_gap(self) -> None:
+        """Fetch everybody again who was looked up, since any of them may have changed."""
+        self.on_change_notice(ChangeNotice((), 0, 0.0, people=tuple(self._board.names.looked_up)))
+
     async def _refresh_stale(self) -> None:
         self._is_refreshing = True
         try:

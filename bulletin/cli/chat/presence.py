@@ -4,6 +4,8 @@ from typing import Final
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS, Present
+from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, Changes, ListChanges
+from bulletin.core.operations.table import ReadLevel
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user without a heartbeat for this long is considered offline."""
@@ -31,9 +33,14 @@ class Presence:
         client.link.subscribe_to_presence(self._on_heartbeat)
         client.every(GREETING_DELAY_SECONDS, self._tick)
 
-    def online_users(self) -> list[str]:
+    async def online_users(self) -> list[str]:
         """Return the users with a recent heartbeat, in alphabetical order."""
-        return sorted({*self._last_heard, self._client.board.user}, key=str.casefold)
+        link, users = self._client.link, {*self._last_heard, self._client.board.user}
+        if link.caller.token:  # an invite-only board publishes no heartbeats
+            users.update(
+                (await link.ask(ListChanges(ReadLevel.LOCAL, online=ONLINE_SECONDS_MAX), Changes)).online
+            )
+        return sorted(users, key=str.casefold)
 
     def _tick(self) -> None:
         now = self._client.now().monotonic

@@ -624,8 +624,9 @@ async def discard(session: Session) -> None:
 async def who(session: Session) -> None:
     show, channel = session.show, session.outbox.channel
     if session.presence is not None:
-        await session.board.load_display_names(session.presence.online_users())
-        show.say(N_("Here now: {names}"), names=", ".join(map(show.label, session.presence.online_users())))
+        online = await session.presence.online_users()
+        await session.board.load_display_names(online)
+        show.say(N_("Here now: {names}"), names=", ".join(map(show.label, online)))
     if channel is None:
         return
     latest: dict[str, str] = {}

@@ -116,7 +116,6 @@ class _Converter:
     def __init__(self, user: str) -> None:
         self._user = user
         self._online: set[str] = set()
-        self._last_post: Head | None = None
 
     def convert(self, name: str, data: dict[str, Any]) -> Iterator[Publication]:
         match name:
@@ -126,19 +125,13 @@ class _Converter:
                 yield Heads((*heads, *inbox), 0, 0.0)
             case "post":
                 post = read_flat_or_placeholder(data)
-                self._last_post = Head(post.kind, post.stream, post.seq)
                 yield post
-                yield Heads((self._last_post,), 0, 0.0)
+                yield Heads((Head(post.kind, post.stream, post.seq),), 0, 0.0)
             case "changed":
                 post = read_flat_or_placeholder(data)
-                self._last_post = Head(post.kind, post.stream, post.seq)
-                yield ChangeNotice((self._last_post,), 0, 0.0)
-            case "fetch" | "channel":
-                kind = StreamKind.CHANNEL if "channel" in data else StreamKind.INBOX
-                head = Head(kind, data.get("channel", self._user), data["seq"])
-                if name == "fetch" and head != self._last_post:  # the post itself was not sent
-                    yield ChangeNotice((head,), 0, 0.0)
-                yield Heads((head,), 0, 0.0)
+                yield ChangeNotice((Head(post.kind, post.stream, post.seq),), 0, 0.0)
+            case "channel":
+                yield Heads((Head(StreamKind.CHANNEL, data["channel"], data["seq"]),), 0, 0.0)
             case "settings":
                 yield ChangeNotice((), 0, 0.0, settings=(data["channel"],))
             case "person":

@@ -4,6 +4,7 @@
 
     caller     sends requests, and retries them
     reader     follows streams
+    wake_ups   asks what has changed in restricted streams
     streams    identifies a stream
     naming     normalizes the names that users type
 

@@ -110,6 +110,7 @@ class Progress:
     :param last: the number of recent posts to start with, if ``next`` is None.
     :param due: when to fetch the next page, in monotonic seconds.
     :param fetching: whether a page request is in flight.
+    :param fetches_again: whether that request may have been answered too early.
     :param id: the id of the post before ``next``, or empty.
     :param buffered: the posts that arrived out of order, by ``seq``.
     :param head: the highest ``seq`` announced since the last page was requested.
@@ -124,6 +125,7 @@ class Progress:
     last: int
     due: float = 0.0
     fetching: bool = False
+    fetches_again: bool = False
     id: str = ""
     buffered: dict[int, Published] = attrs.Factory(dict)
     head: int = 0
@@ -207,13 +209,24 @@ class Reader:
                     self._on_change(Stream(head.kind, head.stream), head.seq)
         self._emit_events()
 
-    def note_head(self, stream: Stream, seq: int) -> None:
-        """Record that a stream has a post number ``seq``. Fetch that post unless it arrives live soon."""
+    def note_head(self, stream: Stream, seq: int, *, is_published: bool = True) -> None:
+        """Record that a stream has a post number ``seq``, and fetch that post.
+
+        :param is_published: whether the post may yet arrive live, which is worth a short wait.
+        """
         progress = self.streams.get(stream)
         # A lower number is either late or from a reset board, which the next page will reveal.
         if progress is not None and (progress.next is None or seq >= progress.next - 1):
             progress.head = max(progress.head, seq)
-            self._plan_fetch(stream, progress, GAP_TIMEOUT_SECONDS)
+            self._plan_fetch(stream, progress, GAP_TIMEOUT_SECONDS if is_published else 0.0)
+
+    def fetch_all(self) -> None:
+        """Look for new posts in every stream, since any may have some."""
+        for stream, progress in list(self.streams.items()):
+            if progress.fetching:
+                progress.fetches_again = True
+            elif not progress.failures:
+                self._fetch(stream, progress)
 
     def tick(self) -> None:
         """Fetch the pages that are due."""
@@ -292,7 +305,7 @@ class Reader:
 
     def _fetch(self, stream: Stream, progress: Progress) -> None:
         """Request the next page of history, and discard the buffered posts, since the history contains them too."""
-        progress.fetching = True
+        progress.fetching, progress.fetches_again = True, False
         progress.head = 0
         progress.buffered.clear()
         since, limit, anchor = None, 1, (0, "")
@@ -329,6 +342,8 @@ class Reader:
                 self._fetch(stream, progress)
             else:
                 self._deliver_page(stream, progress, page)
+                if progress.fetches_again:
+                    self._fetch(stream, progress)
         self._emit_events()
 
     def _on_failure(self, stream: Stream, progress: Progress, why: Refusal | Unreachable) -> None:

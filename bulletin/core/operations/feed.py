@@ -19,6 +19,12 @@ LISTENERS_MAX: Final = 5000
 PRESENT_MAX: Final = 250
 """The maximum number of listeners that one request announces as online. Each costs a publication."""
 
+ONLINE_MAX: Final = LISTENERS_MAX
+"""The maximum number of users that a reply lists as online."""
+
+ONLINE_SECONDS_MAX: Final = 60
+"""An announcement counts for this long."""
+
 NAME_PREFIX: Final = "@"
 """Marks a listener who has a name instead of a token."""
 
@@ -69,6 +75,7 @@ class Changes(Reply):
     :param cursor: empty if no listener is admitted.
     :param users: for each listener, its user, which may be empty; or None if it is refused.
     :param is_complete: false if the request had no cursor, or its changes are no longer known. There are no events then.
+    :param online: the users for whom the request's ``online`` has asked.
     """
 
     cursor: Annotated[str, Field("cursor", string, "", always=True)]
@@ -78,6 +85,7 @@ class Changes(Reply):
         tuple[Delivery, ...],
         Field("deliveries", list_of(object_of(Delivery)), pack=lambda items: list(map(to_fields, items))),
     ]
+    online: Annotated[tuple[str, ...], Field("online", list_of(string), (), pack=list)] = ()
 
 
 @operation("mudancas", "changes", result=Changes, budget=budgets.PAGE)
@@ -91,6 +99,8 @@ class ListChanges(Query):
     :param reaction_counts: whether ``reactions`` events have the counts, which keep a summary of reactions exact.
     :param caches_people: whether the listeners look people up on demand, instead of holding the whole list.
     :param attention: whether the listeners are told which posts are for them, and which notify.
+    :param unpublished: whether only what wake-ups stand for is wanted. A channel's new posts are then ``stale``.
+    :param online: asks who was announced as online in this many seconds, without a publication.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -103,6 +113,8 @@ class ListChanges(Query):
     )
     caches_people: Annotated[bool, Field("cache_pessoas caches_people", is_true, default=False)] = False
     attention: Annotated[bool, Field("atencao attention", is_true, default=False)] = False
+    unpublished: Annotated[bool, Field("nao_publicadas unpublished", is_true, default=False)] = False
+    online: Annotated[int, number_field("online", 0, ONLINE_SECONDS_MAX, 0)] = 0
 
     def is_free_without_login(self) -> bool:
         return bool(self.listeners)  # a web role's poll for all its pages

@@ -69,7 +69,7 @@ class Deletions:
                 await self._requests.command(request, now(), batch, deduplicate=False)
                 channel = batch.target
                 if channel and not (board.has_channel(channel) or board.settings.groups.is_group(channel)):
-                    self._context.publisher.publish_settings_change([channel], now())
+                    self._context.publisher.publish_settings_change([channel], board, now())
                 self._release(board, now())
         finally:
             self._is_running = False

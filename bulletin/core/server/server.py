@@ -53,6 +53,7 @@ from bulletin.core.server.dates import DateRecorder
 from bulletin.core.server.deletions import Deletions
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.operations import FeedOperations
+from bulletin.core.server.feed.presence import UnpublishedPresence
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
 from bulletin.core.server.later.deliveries import Deliveries
 from bulletin.core.server.later.notes import Translator, only_english
@@ -93,6 +94,7 @@ from bulletin.core.wire.peers import (
     SnapshotData,
     SnapshotRequest,
     TrafficHandover,
+    UsersOnline,
 )
 
 if TYPE_CHECKING:
@@ -191,6 +193,7 @@ class ServerCore:
         self.time: Final = CorrectedClock(self.now, config.clock_offset, config.clock_drift_ppm)
         self.clock_sync: Final = ClockSync(config.name, self.time, self.notices, self.now, self._trace)
         self.publisher: Final = Publisher(self.lamport, flat_only=config.flat_publications)
+        self._presence: Final = UnpublishedPresence()
         self.requests: Final = Requests(
             self.lamport, self.time, now, rng.randbytes, self.security_log, self._trace
         )
@@ -288,7 +291,7 @@ class ServerCore:
         self.warnings.register(features)
         post_inspection.register(features)
         file_requests.register(features, lambda: self._journal().board_id)
-        FeedOperations(self.publisher, self._journal).register(features)
+        FeedOperations(self.publisher.publish_presence, self._presence, self._journal).register(features)
         if self.pusher is None:
             DisabledPush().register(features)
 
@@ -388,6 +391,8 @@ class ServerCore:
                 replica.membership_manager.on_forwarded_question(sender, request_id, body, self.now)
             case TrafficHandover(body):
                 self.router.take_over_traffic(body)
+            case UsersOnline(users):
+                self._presence.record(users, self.now)
             case LeaderReply(request_id, body):
                 replica.membership_manager.on_leader_answer(request_id, body)
 
@@ -632,7 +637,9 @@ class ServerCore:
             self.time.mark_in_use()
         self.brokers.identify(replica.cluster, self.bootstrap.verdict(now))
         self.brokers.advertise(accepts_requests, log.term if log.is_leader else 0)
-        self.publisher.tick(now, leads=log.is_leader)
+        self.publisher.tick(replica.board, now, leads=log.is_leader)
+        if online := self._presence.take_unshared():
+            replica.peers.broadcast(UsersOnline(online))
         if replica.is_caught_up and self.clock_sync.is_settled:
             self._run_job(self._upgrades.tick)
         if replica.board.level >= SERVED_LEVEL:

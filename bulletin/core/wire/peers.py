@@ -90,6 +90,16 @@ class TrafficHandover:
 
 
 @value
+class UsersOnline:
+    """The users who have just announced themselves, on a board that doesn't publish that.
+
+    It needs level 26: an older server would drop the whole frame.
+    """
+
+    users: list[str]
+
+
+@value
 class BlobOffer:
     """The leader asks a server to fetch, reserve and sync the blobs of an upload."""
 
@@ -155,6 +165,7 @@ PeerMessage = (
     | AdminRequest
     | LeaderReply
     | TrafficHandover
+    | UsersOnline
 )
 
 KINDS: Final[dict[str, type]] = {
@@ -185,6 +196,7 @@ KINDS: Final[dict[str, type]] = {
     "blobs": BlobData,
     "report": BlobReport,
     "traffic": TrafficHandover,
+    "online": UsersOnline,
 }
 """Maps each message type's name on the wire to its class.
 
@@ -215,6 +227,7 @@ _LIST_CHECKS: Final[dict[str, Callable[[list[Any]], bool]]] = {
     "fetch": _are_hashes,
     "blobs": lambda items: all(type(item) is bytes and len(item) <= PIECE_BYTES for item in items),
     "report": lambda items: all(type(item) is int for item in items),
+    "online": lambda items: all(type(item) is str for item in items),
 }
 """Validates the list with which some kinds of messages end."""
 

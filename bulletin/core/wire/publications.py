@@ -9,6 +9,9 @@ announcement of a new leader, whose topic existing clients rely on.
 
 A *head beacon* lists the last ``seq`` of each recently changed stream, so that readers notice if they missed
 its last post. It is sent in chunks under one topic, which keeps frames small however many streams there are.
+
+A *wake-up* says that something has happened which a stranger may not read. For a post, it is a head named
+:data:`WAKE_UP_NAME`. For any other change, it is an empty change notice.
 """
 
 from collections.abc import Iterator, Sequence
@@ -54,6 +57,12 @@ HEADS_TOPIC: Final = b"\0heads"
 CHANGES_TOPIC: Final = b"\0changes"
 PRESENCE_TOPIC: Final = b"\0present"
 ELECTION_TOPIC: Final = b"servers"
+
+WAKE_UP_NAME: Final = "servers"
+"""The inbox that stands for all restricted streams. Its number is the latest such post's Lamport clock.
+
+Nobody can register this name.
+"""
 
 DELETED_TEXT: Final = "(mensagem apagada)"
 """The placeholder text of a deleted post. Some clients reject a page that has an empty text."""
@@ -308,6 +317,10 @@ class ChangeNotice:
     settings: Annotated[tuple[str, ...], Field("settings", list_of(validation.name), ())] = ()
     people: Annotated[tuple[str, ...], Field("people", list_of(validation.name), ())] = ()
     board: Annotated[bool, Field("board", lambda raw, _: raw is True, default=False)] = False
+
+    @property
+    def is_wake_up(self) -> bool:
+        return not (self.heads or self.settings or self.people or self.board)
 
 
 @value

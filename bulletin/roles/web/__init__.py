@@ -23,8 +23,8 @@ what they missed from the history.
     file_links                              opens a file's address as the page's current user, or says why not
     webhooks, slack/                        accept incoming webhooks, and convert their messages
     stream_routes, streams, stream_reads    open event streams; limit them, and their reads
-    feed, member_events, update_stream      feed the streams of pages, and of clients with a token
-    events, presence                        feed the streams of scripts without a token; who is online
+    feed, events, update_stream             feed the streams of pages, and of scripts
+    presence, board_watch                   who is online; whether the board answers, and admits strangers
     renderings                              formulas and highlighted code, from ``roles/rendering``
     unsubscribe                             the link that ends summaries by e-mail
     push, qr_codes, health                  Web Push; QR codes; ``/api/health``

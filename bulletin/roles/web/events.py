@@ -1,360 +1,231 @@
-"""Sends new posts and other changes to clients without a token, as the documented events of ``/api/events``.
+"""Sends ``/api/events`` to a client, by converting the feed's events to the documented ones."""
 
-A single subscription receives the publications of all channels. The board's channel list says which channels
-exist and where each one currently ends. The web role has no credentials, so for private channels and inboxes
-it receives only sequence numbers. It forwards those, so that a listener can fetch the posts with a token.
-
-The change feed cannot serve these listeners: it says nothing about a stream to those who may not read it.
-"""
-
-from collections.abc import Callable, Collection
-from functools import partial
-from math import inf
+from collections import deque
+from collections.abc import Callable
 from typing import Any, Final
 
 import attrs
 from twisted.internet.defer import Deferred
-from twisted.logger import Logger
 
-from bulletin.client.connection import BoardConnection
+from bulletin.client.connection import AnyResult, NoAnswer, Refused
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.model import StreamKind
-from bulletin.core.client.caller import FinishedCall
-from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
+from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.settings import INVITE_ONLY, POLICY, PRIVATE
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code, Refusal
-from bulletin.core.operations.basics import ListChannels
+from bulletin.core.errors import Code
+from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.basics import History, ListChannels
 from bulletin.core.operations.english import with_english_names
-from bulletin.core.operations.replies import ChannelNames
-from bulletin.core.operations.table import ReadLevel
-from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published, to_flat_fields
-from bulletin.roles.web.presence import OnlineUsers
-from bulletin.roles.web.streams import encode_event
+from bulletin.core.operations.replies import ChannelNames, PublishedPage, SettingsShown
+from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.table import Query, ReadLevel
+from bulletin.core.wire.publications import to_flat_fields
+from bulletin.roles.web.feed import FeedEvents
+from bulletin.roles.web.stream_reads import StreamReads
+from bulletin.roles.web.streams import EventStream, encode_event
 
-CHANNEL_REFRESH_INTERVAL_SECONDS: Final = 2.0
-"""How often to check for new channels, lost publications, and whether the board is reachable or closed."""
+PENDING_EVENTS_MAX: Final = 5000
+"""A client that is further behind gets its posts from the history instead."""
 
-UNUSED_REFRESH_INTERVAL_SECONDS: Final = 10.0
-"""The interval while the board answers and nobody relies on the result."""
-
-IN_USE_SECONDS: Final = 120.0
-"""After a use, the result stays in use for this long, which spans the interval of a health probe."""
-
-FRESH_WAIT_SECONDS: Final = 1.0
-"""How long a request waits for a fresh result. During an outage, the last one applies."""
-
-_log = Logger()
+_LEVEL: Final = ReadLevel.LINEARIZABLE
 
 
-@attrs.define(eq=False)
+def _channel(name: str) -> Stream:
+    return Stream(StreamKind.CHANNEL, name)
+
+
+def _as_channel_events(event: dict[str, Any], described: set[str]) -> list[dict[str, Any]]:
+    """Expand a ``created`` event to one for each channel that has none. Other events stay as they are."""
+    if event["event"] != "created":
+        return [event]
+    return [{"event": "channel", "channel": name} for name in event["channels"] if name not in described]
+
+
+@attrs.frozen
 class Listener:
-    """A client connection that receives server-sent events.
+    """What a client has asked for.
 
-    :param user: the user whose inbox it follows, or None.
+    :param token: empty if the client has none.
+    :param user: the user whose inbox it follows, or empty.
     :param channels: the channels that it follows. Empty means all channels.
-    :param close: closes the connection. Clients then reconnect.
-    :param has_heads: whether it was sent the initial ``heads`` event with the latest sequence numbers.
     """
 
-    user: str | None
+    token: str
+    user: str
     channels: frozenset[str]
-    write: Callable[[bytes], object]
-    close: Callable[[], object]
-    has_heads: bool = False
-
-    @property
-    def inbox(self) -> Stream:
-        return Stream(StreamKind.INBOX, self.user or "")
-
-    def is_following(self, stream: Stream) -> bool:
-        """Return whether this listener receives the posts of a stream."""
-        if stream.kind is StreamKind.INBOX:
-            return stream.name == self.user
-        return not self.channels or stream.name in self.channels
 
 
-class EventHub:
-    """Follows the board's streams and fans their events out to the listeners.
+class ListenerEvents:
+    """One client's stream. Where the feed leaves a gap, it reads the history with the client's permissions.
 
-    :param seconds: returns the monotonic time.
-    :param call_later: schedules a function, like the reactor's ``callLater``.
+    :param online: returns the event that says who is online.
     """
 
     def __init__(
-        self,
-        link: BoardConnection,
-        online: OnlineUsers,
-        seconds: Callable[[], float],
-        call_later: Callable[..., Any],
+        self, reads: StreamReads, stream: EventStream, listener: Listener, online: Callable[[], bytes]
     ) -> None:
-        self.requires_login = True
-        """Whether reading the board requires authentication. It is True until the board says otherwise."""
-        self.board_reachable = False
-        """Whether the board answered the latest request for its channel list."""
-        self._link = link
-        self._reader = link.reader
-        self._online = online
-        self._listeners: dict[Listener, None] = {}
-        self._private: dict[Stream, int] = {}
-        """For each stream that only logged-in users may read, the last post number announced to listeners."""
-        self._listed: Collection[str] = ()
-        """The channels in the board's latest list, which omits group conversations."""
-        self._refreshing = self._refresh_again = False
-        self._seconds, self._call_later = seconds, call_later
-        self._used_at = self._asked_at = -inf
-        self._is_stale = False
-        """Whether a refresh was skipped, and none has been answered since."""
-        self._waiting: list[Deferred[None]] = []
-        self._wait_timer: Any = None
+        self._reads, self._stream, self._listener, self._online = reads, stream, listener, online
+        self._inbox: Final = Stream(StreamKind.INBOX, listener.user)
+        self._heads: Final[dict[Stream, int]] = {}
+        """The last post that was sent."""
+        self._private: set[str] = set()
+        self._pending: Final[deque[dict[str, Any]]] = deque()
+        self._is_invite_only = self._is_sending = self._has_gap = self._has_begun = False
 
-    def __len__(self) -> int:
-        return len(self._listeners)
+    def send_presence(self, event: bytes) -> None:
+        if self._has_begun:
+            self._stream.write(event)
 
-    def add(self, listener: Listener) -> None:
-        """Add a listener. It gets the latest sequence number of each stream, then every new event."""
-        self._listeners[listener] = None
-        self._initialize(listener)
+    def receive(self, events: FeedEvents) -> None:
+        if events is None or len(self._pending) > PENDING_EVENTS_MAX:
+            self._has_gap = True
+            self._pending.clear()
+        described = {event["channel"] for event in events or () if event["event"] == "channel"}
+        for event in events or ():
+            if event["event"] == "channel" and "settings" in event:  # it follows the channel's posts
+                (self._private.add if event["settings"][PRIVATE] else self._private.discard)(event["channel"])
+            self._pending.extend(_as_channel_events(event, described))
+        if (self._pending or self._has_gap) and not self._is_sending:
+            Deferred.fromCoroutine(self._send_pending())
 
-    def remove(self, listener: Listener) -> None:
-        self._listeners.pop(listener, None)
-        if all(other.user != listener.user for other in self._listeners):
-            self._forget(listener.inbox)
-        if not self._listeners:
-            for stream in (*self._reader.streams, *self._private):
-                self._forget(stream)
+    async def _send_pending(self) -> None:
+        self._is_sending = True
+        try:
+            while (self._pending or self._has_gap) and self._stream.is_open:
+                await (self._synchronize() if self._has_gap else self._convert(self._pending.popleft()))
+        except (Refused, NoAnswer):
+            self._has_gap = True  # The feed's next poll retries, or ends the stream if the token is invalid.
+        finally:
+            self._is_sending = False
 
-    def close(self) -> None:
-        """Close the connections of all listeners."""
-        for listener in tuple(self._listeners):
-            self.remove(listener)
-            listener.close()
+    async def _synchronize(self) -> None:
+        """Send the posts that the client has missed, and then ``heads``."""
+        self._has_gap = False
+        if self._listener.token:
+            settings = (await self._ask(ShowSettings(_LEVEL, "", "", mine=True), SettingsShown)).settings
+            self._private, self._is_invite_only = set(settings["privados"]), settings[POLICY] == INVITE_ONLY
+        heads = await self._read_channel_heads()
+        channels = [*heads]
+        heads |= await self._read_inbox_head()
+        for stream, seq in heads.items():
+            if not self._has_begun or seq < self._heads.get(stream, 0):  # the board has gone back
+                self._heads[stream] = seq
+            await self._catch_up(stream, seq)
+        inbox = {"user": self._heads[self._inbox]} if self._inbox in heads else {}
+        await self._send("heads", {"channels": {one.name: self._heads[one] for one in channels}} | inbox)
+        if not self._has_begun:
+            self._has_begun = True
+            self._stream.write(self._online())
 
-    def proxy_connection_changed(self, connected: bool) -> None:
-        """After reconnecting to a proxy, send every listener the latest sequence number of each of its streams.
+    async def _read_channel_heads(self) -> dict[Stream, int]:
+        """Return the heads of the readable channels, and forget the others, so a return replays nothing."""
+        listed = await self._ask(ListChannels(_LEVEL, mine=True), ChannelNames)
+        seqs = dict(zip(listed.names, listed.seqs, strict=True))
+        while listed.more:
+            listed = await self._ask(ListChannels(_LEVEL, listed.names[-1], mine=True), ChannelNames)
+            seqs.update(zip(listed.names, listed.seqs, strict=True))
+        heads = {_channel(name): seq for name, seq in seqs.items() if seq is not None and self._follows(name)}
+        for channel in self._heads.keys() - {*heads, self._inbox}:
+            del self._heads[channel]
+            await self._send("settings", {"channel": channel.name})
+        return heads
 
-        The listeners can then fetch the posts that were published while the connection was down.
-        """
-        if connected:
-            for listener in self._listeners:
-                self._forget(listener.inbox)
-                self._initialize(listener)
+    async def _read_inbox_head(self) -> dict[Stream, int]:
+        """Return the head of the client's inbox, or nothing if it has none or may not read it."""
+        if not self._listener.user:
+            return {}
+        try:
+            head = (await self._read(self._inbox, None, 1)).head
+        except Refused as refused:
+            if refused.refusal.code in (Code.NOT_AUTHORIZED, Code.FORBIDDEN):
+                return {}
+            if refused.refusal.code is not Code.NO_SUCH_USER:
+                raise
+            head = 0  # The user may yet log in.
+        return {self._inbox: head}
 
-    def broadcast(self, data: bytes) -> None:
-        """Send an encoded event to all listeners that have had their ``heads``."""
-        for listener in tuple(self._listeners):
-            if listener.has_heads:
-                listener.write(data)
+    def _follows(self, channel: str) -> bool:
+        listener = self._listener
+        if listener.channels:
+            return channel in listener.channels
+        return bool(listener.user) or not (is_group_name(channel) and channel in self._private)
 
-    # Initializing a listener: fetch the head of its inbox, then the heads of the channels. Both are requested
-    # after the listener has connected, so neither is stale.
-
-    def _initialize(self, listener: Listener) -> None:
-        listener.has_heads = False
-        if self._has_inbox_head(listener):
-            self.refresh_channels()
-        elif listener.inbox not in self._reader.streams:
-            self._reader.follow(listener.inbox)
-
-    def _has_inbox_head(self, listener: Listener) -> bool:
-        inbox = listener.inbox
-        return listener.user is None or inbox in self._private or self._reader.last_seq(inbox) is not None
-
-    def tick(self) -> None:
-        """Refresh the channel list if that is due. Call this every `CHANNEL_REFRESH_INTERVAL_SECONDS`."""
-        now = self._seconds()
-        is_used = bool(self._listeners) or now - self._used_at < IN_USE_SECONDS
-        if is_used or not self.board_reachable or now - self._asked_at >= UNUSED_REFRESH_INTERVAL_SECONDS:
-            self.refresh_channels()
-        else:
-            self._is_stale = True
-
-    def note_use(self) -> None:
-        """Keep `requires_login` and `board_reachable` fresh from now on, since somebody relies on them."""
-        self._used_at = self._seconds()
-
-    async def is_closed_to_strangers(self) -> bool:
-        """Return `requires_login`. A stale "no" is checked first, since the board may have been closed."""
-        self.note_use()
-        if self._is_stale and not self.requires_login:
-            fresh: Deferred[None] = Deferred()
-            self._waiting.append(fresh)
-            if self._wait_timer is None:
-                self._wait_timer = self._call_later(FRESH_WAIT_SECONDS, self._end_wait)
-                self.refresh_channels()
-            await fresh
-        return self.requires_login
-
-    def _end_wait(self) -> None:
-        if self._wait_timer is not None and self._wait_timer.active():
-            self._wait_timer.cancel()
-        waiting, self._waiting, self._wait_timer, self._is_stale = self._waiting, [], None, False
-        for each in waiting:
-            each.callback(None)
-
-    def refresh_channels(self) -> None:
-        """Fetch the channel list, to detect lost publications and new channels that have no posts yet."""
-        self._refresh_again = self._refreshing
-        if not self._refreshing:
-            self._refreshing, self._asked_at = True, self._seconds()
-            waiting = [
-                listener
-                for listener in self._listeners
-                if not listener.has_heads and self._has_inbox_head(listener)
-            ]
-            # Only listeners need the private channels, for their `fetch` events.
-            query = ListChannels(ReadLevel.LINEARIZABLE, mine=not self._listeners)
-            self._link.call(query, partial(self._channels_received, waiting))
-
-    def _channels_received(self, waiting: list[Listener], finished: FinishedCall) -> None:
-        self._refreshing = False
-        listed = finished.outcome
-        requires_login = isinstance(listed, Refusal) and listed.code is Code.NOT_AUTHORIZED
-        seqs: dict[str, int | None] = {}
-        if isinstance(listed, ChannelNames):
-            seqs = dict(zip(listed.names, listed.seqs, strict=False))
-        self.board_reachable = requires_login or isinstance(listed, ChannelNames)
-        if self.board_reachable:
-            if requires_login and not self.requires_login:
-                self.close()  # listeners reconnect and authenticate
-            self.requires_login, self._listed = requires_login, seqs.keys()
-            if self._listeners:
-                for name, seq in seqs.items():
-                    self._update_channel(Stream(StreamKind.CHANNEL, name), seq)
-            for listener in waiting:
-                if listener in self._listeners:
-                    self._send_heads(listener)
-        if self._refresh_again:
-            self.refresh_channels()
-        else:
-            self._end_wait()
-
-    def _update_channel(self, channel: Stream, seq: int | None) -> None:
-        """Start or continue to follow a channel that appears in the board's channel list.
-
-        For a private channel, only sequence numbers are forwarded, not posts.
-
-        :param seq: the channel's latest sequence number, or None if the channel is private.
-        """
-        if seq is None:
-            self._mark_private(channel)
-        elif channel in self._reader.streams:
-            self._reader.note_head(channel, seq)
-        else:
-            self._forget(channel)
-            self._reader.follow(channel, since=seq, newest=True)
-            self._send_event(channel, "channel", {"channel": channel.name, "seq": seq})
-
-    def _send_heads(self, listener: Listener) -> None:
-        """Send a listener the number of the latest post in each stream that it follows, and who is online."""
-        channels = {
-            stream.name: self._reader.last_seq(stream)
-            for stream in self._reader.streams
-            if stream.kind is StreamKind.CHANNEL and listener.is_following(stream)
-        }
-        last = None if listener.user is None else self._reader.last_seq(listener.inbox)
-        inbox = {} if last is None else {"user": last}
-        listener.write(encode_event("heads", {"channels": channels, **inbox}))
-        listener.has_heads = True
-        listener.write(self._online.initial_event())
-
-    # Events from the board
-
-    def stream_event_received(self, event: Event) -> None:
-        """Handle a new post, an edit or an error in one of the streams that can be read without logging in."""
-        stream = event.stream
+    async def _convert(self, event: dict[str, Any]) -> None:
         match event:
-            case Delivered(_, post) if post.imported:
-                pass  # An import would flood every page. A `settings` event follows its last post.
-            case Delivered(_, post):
-                self._send_event(stream, "post", with_english_names(to_flat_fields(post)))
-            case Revised(_, post):
-                self._send_event(stream, "changed", with_english_names(to_flat_fields(post)))
-            case Caught():
-                self.refresh_channels()  # a listener is waiting for the head of its inbox
-            case Failed(_, Refusal(code=Code.NOT_AUTHORIZED)):
-                self._mark_private(stream)
-                self.refresh_channels()
-            case Failed(_, Refusal(code=Code.NO_SUCH_USER)) if self._reader.last_seq(stream) is None:
-                self._reader.leave(stream)
-                self._reader.follow(stream, since=0)  # keep trying until the user exists
-                self.refresh_channels()
-            case WasReset() | Failed(_, Refusal(code=Code.NO_SUCH_CHANNEL)):
-                _log.info(
-                    "A channel was deleted, or the board was reset or restored from a backup. Closing the event streams"
-                )
-                self.close()
+            case {"post": post}:
+                await self._convert_post(post, is_new=event["event"] == "post")
+            case {"channel": channel}:
+                if self._follows(channel):
+                    await self._convert_change(_channel(channel), event)
+            case {"event": "stale" | "erased"}:
+                self._has_gap = True
+            case {"event": "people" | "strangers", "people": people}:
+                for person in people:
+                    await self._send("person", {"user": person["name"]})
+            case {"event": "account"}:
+                await self._read_channel_heads()
+                await self._send("person", {"user": self._stream.account or self._listener.user})
+            case {"event": "board", "settings": settings}:
+                self._is_invite_only = settings[POLICY] == INVITE_ONLY
+                await self._send("board", {})
 
-    def publication_received(self, publication: Publication) -> None:
-        match publication:
-            case Published(kind, name, seq):
-                self._note_head(Stream(kind, name), seq)
-            case Heads(heads):
-                for head in heads:
-                    self._note_head(Stream(head.kind, head.stream), head.seq)
-            case ChangeNotice():
-                self._announce_changes(publication)
-        self._reader.handle_publication(publication)
+    async def _convert_post(self, post: dict[str, Any], *, is_new: bool) -> None:
+        name, seq = post["topic"], post["seq"]
+        if not (self._follows(name) if "channel" in post else name == self._listener.user):
+            return
+        if is_new:
+            stream = _channel(name) if "channel" in post else self._inbox
+            await self._catch_up(stream, seq - 1)
+            if seq <= self._heads[stream]:
+                return
+            self._heads[stream] = seq
+        await self._send_post("post" if is_new else "changed", post)
 
-    def _announce_changes(self, notice: ChangeNotice) -> None:
-        """Tell the listeners which posts, settings and people to fetch again."""
-        for head in notice.heads:
-            self._send_fetch(Stream(head.kind, head.stream), head.seq)
-        for name in notice.settings:
-            self._send_event(Stream(StreamKind.CHANNEL, name), "settings", {"channel": name})
-        for name in notice.people:
-            self._send_event(None, "person", {"user": name})
-        if notice.board:
-            self._send_event(None, "board", {})
-        if notice.settings or notice.board:
-            self.refresh_channels()  # a channel may have become public, or the board invite-only
+    async def _convert_change(self, channel: Stream, event: dict[str, Any]) -> None:
+        match event:
+            case {"event": "reactions" | "votes", "seq": seq}:
+                for post in (await self._read(channel, seq - 1, 1)).posts:
+                    await self._send_post("changed", to_flat_fields(post))
+            case {"event": "stale", "seq": seq}:
+                await self._catch_up(channel, seq)
+            case {"event": "channel"}:
+                if "seq" not in event:  # deleted, or not readable
+                    if self._heads.pop(channel, None) is None and not self._listener.token:
+                        return
+                elif channel in self._heads:
+                    self._heads[channel] = max(self._heads[channel], event.get("importado_ate", 0))
+                else:
+                    await self._catch_up(channel, event["seq"])
+                await self._send("settings", {"channel": channel.name})
 
-    def _note_head(self, stream: Stream, seq: int) -> None:
-        """Handle the news that a stream has reached post number ``seq``.
+    async def _catch_up(self, stream: Stream, seq: int) -> None:
+        """Send a stream's posts up to ``seq``. A stream that is new to the client starts after that."""
+        if stream not in self._heads:
+            self._heads[stream] = seq
+            if stream != self._inbox:
+                await self._send("channel", {"channel": stream.name, "seq": seq})
+        while self._heads[stream] < seq and self._stream.is_open:
+            page = await self._read(stream, self._heads[stream], PAGE_POSTS_MAX)
+            self._heads[stream] = page.posts[-1].seq if page.posts else seq
+            for post in page.posts:
+                await self._send_post("post", to_flat_fields(post))
 
-        For a private stream, tell its listeners to fetch the post. For an unknown channel, reload the channel
-        list.
-        """
-        if (self.requires_login and stream.kind is StreamKind.CHANNEL) or self._is_group(stream):
-            self._private.setdefault(stream, 0)
-        if stream in self._private:
-            if seq > self._private[stream]:
-                self._private[stream] = seq
-                self._send_fetch(stream, seq)
-        elif stream.kind is StreamKind.CHANNEL and stream not in self._reader.streams:
-            self.refresh_channels()  # a new channel
+    async def _send_post(self, event: str, post: dict[str, Any]) -> None:
+        if event == "post" and post.get("imported"):
+            return
+        name, key = post["topic"], "channel" if "channel" in post else "user"
+        await self._send(event, with_english_names(post))
+        # The API promises this event for a restricted post, even to a listener that gets the post itself.
+        if self._listener.token and (key == "user" or self._is_invite_only or name in self._private):
+            await self._send("fetch", {key: name, "seq": post["seq"]})
 
-    def _is_group(self, stream: Stream) -> bool:
-        return (
-            stream.kind is StreamKind.CHANNEL
-            and is_group_name(stream.name)
-            and stream.name not in self._listed
-        )
+    async def _send(self, event: str, fields: dict[str, Any]) -> None:
+        await self._stream.write_when_drained(encode_event(event, fields))
 
-    def _send_fetch(self, stream: Stream, seq: int) -> None:
-        """Tell the listeners that follow a private stream to fetch post ``seq`` with their own credentials."""
-        if stream in self._private or self._is_group(stream):
-            key = "channel" if stream.kind is StreamKind.CHANNEL else "user"
-            self._send_event(stream, "fetch", {key: stream.name, "seq": seq})
+    async def _read(self, stream: Stream, since: int | None, limit: int) -> PublishedPage:
+        query = PageQuery(stream.kind, stream.name, None, since, None, limit)
+        return await self._ask(History(_LEVEL, query), PublishedPage)
 
-    def _mark_private(self, stream: Stream) -> None:
-        """Stop reading a stream that requires authentication, and forward only its sequence numbers."""
-        if stream in self._reader.streams:
-            self._reader.leave(stream)
-        self._private.setdefault(stream, 0)
-
-    def _forget(self, stream: Stream) -> None:
-        if stream in self._reader.streams:
-            self._reader.leave(stream)
-        self._private.pop(stream, None)
-
-    def _send_event(self, stream: Stream | None, name: str, fields: dict[str, Any]) -> None:
-        """Send an event to the listeners that follow a stream, or to all of them if ``stream`` is None.
-
-        Only a listener that names a group conversation follows it, so that outsiders don't learn of it.
-        """
-        data, is_group = encode_event(name, fields), stream is not None and self._is_group(stream)
-        for listener in tuple(self._listeners):
-            if is_group and not listener.channels:
-                continue
-            if listener.has_heads and (stream is None or listener.is_following(stream)):
-                listener.write(data)
+    async def _ask(self, query: Query, expected: type[AnyResult]) -> AnyResult:
+        return await self._reads.ask(self._stream, query, expected, self._listener.token or None)

@@ -10,6 +10,7 @@ to its stream.
 from collections import Counter
 from collections.abc import Callable
 from functools import cache, lru_cache, partial
+from math import ceil
 from operator import attrgetter
 from typing import Any, Final
 
@@ -21,7 +22,7 @@ from bulletin.core.client.caller import FinishedCall
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS
-from bulletin.core.operations.feed import PRESENT_MAX, Changes, ListChanges
+from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, PRESENT_MAX, Changes, ListChanges
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.roles.rendering.renderer import Renderer
@@ -40,6 +41,9 @@ POLL_SECONDS_PER_LISTENER: Final = 0.0001
 
 CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
+
+ONLINE_POLL_SECONDS: Final = 1.0
+"""Polls ask at most this often who is online. They overlap by as much, since servers share that with a delay."""
 
 _NOT_FOR_PAGES: Final = frozenset({"strangers", "created"})
 """The events about a large board's strangers and others' channels, which a page looks up when it needs to."""
@@ -98,6 +102,7 @@ class ChangeFeed:
 
     :param seconds: returns the monotonic time.
     :param call_later: schedules a function, like the reactor's ``callLater``.
+    :param note_online: gets the users whose presence is not published.
     """
 
     def __init__(
@@ -106,7 +111,10 @@ class ChangeFeed:
         seconds: Callable[[], float],
         call_later: Callable[..., Any],
         renderer: Renderer,
+        note_online: Callable[[str], object],
     ) -> None:
+        self._note_online: Final = note_online
+        self._online_known_at = float("-inf")
         self._renderer: Final = renderer
         self._link, self._seconds, self._call_later = link, seconds, call_later
         self._subscriptions: Final[dict[Subscription, None]] = {}
@@ -223,13 +231,21 @@ class ChangeFeed:
             reaction_counts=True,
             caches_people=True,
             attention=True,
+            online=self._online_seconds(now),
         )
         self._link.call(
-            request, partial(self._polled, subscriptions, [admitted for _, admitted in admissions])
+            request, partial(self._polled, request, subscriptions, [admitted for _, admitted in admissions])
         )
+
+    def _online_seconds(self, now: float) -> int:
+        unknown = now - self._online_known_at
+        if unknown < ONLINE_POLL_SECONDS:
+            return 0
+        return ceil(min(unknown + ONLINE_POLL_SECONDS, ONLINE_SECONDS_MAX))
 
     def _polled(
         self,
+        request: ListChanges,
         subscriptions: list[Subscription],
         admissions: list[Deferred[str | None]],
         finished: FinishedCall,
@@ -243,6 +259,10 @@ class ChangeFeed:
             return
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
         self._answered_at = self._seconds()
+        if request.online and any(changes.users):
+            self._online_known_at = self._polled_at
+            for online in changes.online:
+                self._note_online(online)
         self._deliver(changes, subscriptions)
         for admitted, user in zip(admissions, changes.users[len(subscriptions) :], strict=True):
             admitted.callback(user)

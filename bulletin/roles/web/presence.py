@@ -1,4 +1,4 @@
-"""Keeps track of who is online, from the presence announcements that the servers publish."""
+"""Keeps track of who is online, from the presence announcements that the servers publish or list."""
 
 from collections.abc import Callable, Iterable
 from typing import Final

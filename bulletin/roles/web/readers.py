@@ -5,9 +5,9 @@ from typing import Final
 
 from bulletin.client.connection import BoardConnection
 from bulletin.roles.web.api import call_operation
+from bulletin.roles.web.board_watch import BoardWatch
 from bulletin.roles.web.downloads import user_and_token
 from bulletin.roles.web.errors import HttpResponse
-from bulletin.roles.web.events import EventHub
 from bulletin.roles.web.http_channel import StreamingRequest
 
 PERMISSION_SECONDS: Final = 60.0
@@ -27,8 +27,8 @@ class Readers:
     :param seconds: returns the monotonic time.
     """
 
-    def __init__(self, link: BoardConnection, events: EventHub, seconds: Callable[[], float]) -> None:
-        self._link, self._events, self._seconds = link, events, seconds
+    def __init__(self, link: BoardConnection, watch: BoardWatch, seconds: Callable[[], float]) -> None:
+        self._link, self._watch, self._seconds = link, watch, seconds
         self._permitted_until: dict[str | None, float] = {}
         """By token, the least recently checked first."""
 
@@ -36,7 +36,7 @@ class Readers:
         """Return the error response for a visitor who may not read the board, or None."""
         user, token = user_and_token(request)
         permitted, now = self._permitted_until, self._seconds()
-        if now < permitted.get(token, now) or not await self._events.is_closed_to_strangers():
+        if now < permitted.get(token, now) or not await self._watch.is_closed_to_strangers():
             return None
         response = await check_read_permission(self._link, request, user)
         was_permitted = permitted.pop(token, None) is not None

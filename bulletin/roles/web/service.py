@@ -19,10 +19,10 @@ from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.oidc.workers import Workers
 from bulletin.roles.rendering.process import WorkerProcess
 from bulletin.roles.rendering.renderer import Renderer
+from bulletin.roles.web.board_watch import REFRESH_INTERVAL_SECONDS
 from bulletin.roles.web.certificate_expiry import REMINDER_INTERVAL_SECONDS, CertificateExpiry
 from bulletin.roles.web.downloads import Downloads
 from bulletin.roles.web.eager_writes import EagerConnection
-from bulletin.roles.web.events import CHANNEL_REFRESH_INTERVAL_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.options import FILE_CACHE_MIB
 from bulletin.roles.web.origins import OriginCheck
@@ -113,13 +113,13 @@ class Web(Role):
             self.link, self._previews, file_cache_mib * MIB, lambda: self.now().monotonic
         )
         self._sso_secret = sso_secret
-        self.events = self.streams.events
-        self.readers = Readers(self.link, self.events, lambda: self.now().monotonic)
+        self._board_watch = self.streams.board_watch
+        self.readers = Readers(self.link, self._board_watch, lambda: self.now().monotonic)
 
     def open(self) -> None:
         """Connect to the board and start listening for HTTP requests."""
         check_twisted()
-        self.link.open(on_event=self.events.stream_event_received)
+        self.link.open()
         self._poll_link.open_beside(self.link, "broker for the feed")
         self._connect_subscriber()
         self.link.on_proxies_change = self._replace_subscriber
@@ -161,7 +161,7 @@ class Web(Role):
         if isinstance(self._port, tcp.Port) and sys.platform == "linux":  # accepted sockets inherit this
             milliseconds = round(1000 * TCP_USER_TIMEOUT_SECONDS)
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
-        self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.tick)
+        self.every(REFRESH_INTERVAL_SECONDS, self._board_watch.tick)
         self.every(PRESENCE_EVENT_INTERVAL_SECONDS, self.streams.broadcast_presence)
         self.every(CACHE_EXPIRY_INTERVAL_SECONDS, self.downloads.expire)
         self.every(KEEPALIVE_INTERVAL_SECONDS, self.streams.keep_alive)
@@ -182,7 +182,6 @@ class Web(Role):
             self.transport,
             connect=self.link.proxies,
             received=self.streams.publication_received,
-            linked=self.events.proxy_connection_changed,
         )
         self.streams.subscriber = self.watch("publications", subscriber)
 
@@ -210,12 +209,12 @@ class Web(Role):
     def health(self) -> Health:
         if not self.running:
             return Health(False, "The web service is stopping.")
-        if not self.events.board_reachable:
+        if not self._board_watch.board_reachable:
             return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "Ready.")
 
     def probed_health(self) -> Health:
-        self.events.note_use()
+        self._board_watch.note_use()
         return self.health()
 
     def missing_roles(self) -> Iterable[str]:

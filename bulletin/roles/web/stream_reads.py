@@ -1,7 +1,10 @@
 """Limits the reads that event streams make on their own. One post may wake thousands of streams."""
 
 from time import monotonic
-from typing import Final
+from typing import Any, Final
+
+from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
 
 from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer
 from bulletin.client.request_window import RequestWindow
@@ -11,21 +14,41 @@ from bulletin.roles.web.streams import EventStream
 READS_MAX: Final = 3
 """So few reads in flight hardly delay visitors' requests. A stream that waits gets more posts in one read."""
 
+_Waiting = list[tuple[EventStream, Deferred[Any]]]
+
 
 class StreamReads:
-    """Lets accounts take turns. Each stream has at most one read waiting, so the queue is bounded."""
+    """Lets accounts take turns. Each stream has at most one read waiting, so the queue is bounded.
+
+    Equal reads that wait for their turn share it. So a crowd without tokens costs no more than a few streams.
+    """
 
     def __init__(self, link: BoardConnection) -> None:
         self._link: Final = link
         self._window: Final = RequestWindow(monotonic, float("inf"), READS_MAX, READS_MAX, READS_MAX)
+        self._waiting: Final[dict[tuple[Query, str | None], _Waiting]] = {}
 
     async def ask(
         self, stream: EventStream, query: Query, expected: type[AnyResult], token: str | None
     ) -> AnyResult:
-        await self._window.acquire(stream.account)
+        answer: Deferred[AnyResult] = Deferred()
+        waiting = self._waiting.setdefault((query, token), [])
+        waiting.append((stream, answer))
+        if len(waiting) == 1:
+            Deferred.fromCoroutine(self._read(stream.account, query, expected, token))
+        return await answer
+
+    async def _read(self, account: str, query: Query, expected: type[AnyResult], token: str | None) -> None:
+        await self._window.acquire(account)
+        # A read that has been sent may be older than what a later stream has heard of.
+        waiting = self._waiting.pop((query, token))
+        outcome: AnyResult | Failure
         try:
-            if not stream.is_open:
+            if not any(stream.is_open for stream, _ in waiting):
                 raise NoAnswer(write=False)
-            return await self._link.ask(query, expected, token=token, retries_overload=False)
-        finally:
-            self._window.release(0.0, stream.account)
+            outcome = await self._link.ask(query, expected, token=token, retries_overload=False)
+        except Exception:  # noqa: BLE001 - raised in each stream
+            outcome = Failure()
+        self._window.release(0.0, account)
+        for _, answer in waiting:
+            answer.callback(outcome)

@@ -14,13 +14,13 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire import publications
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.api import call_operation, query_fields
+from bulletin.roles.web.board_watch import BoardWatch
 from bulletin.roles.web.cookies import bearer_token, delete_token_cookie
 from bulletin.roles.web.downloads import user_and_token
 from bulletin.roles.web.errors import HttpResponse, header
-from bulletin.roles.web.events import EventHub, Listener
+from bulletin.roles.web.events import Listener, ListenerEvents
 from bulletin.roles.web.feed import ChangeFeed, Subscription
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.roles.web.member_events import MemberEvents
 from bulletin.roles.web.presence import OnlineUsers
 from bulletin.roles.web.readers import check_read_permission
 from bulletin.roles.web.stream_reads import StreamReads
@@ -31,7 +31,7 @@ _TOKEN_LENGTH_MAX: Final = 128
 
 
 class StreamRoutes:
-    """Admits event streams, and passes the proxy's publications to those who feed them.
+    """Admits event streams, and passes the proxy's publications to the feed.
 
     :param poll_link: the connection for the change feed's polls alone, which visitors' requests can't fill.
     :param seconds: returns the monotonic time.
@@ -56,10 +56,9 @@ class StreamRoutes:
         self._reads: Final = StreamReads(link)
         self._online: Final = OnlineUsers(seconds)
         self.streams: Final = OpenStreams()
-        self.events: Final = EventHub(link, self._online, seconds, call_later)
-        self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer)
-        self._members: Final[set[Listener]] = set()
-        """The listeners of ``/api/events`` that the feed serves, instead of ``events``."""
+        self.board_watch: Final = BoardWatch(link, seconds, call_later)
+        self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer, self._online.note)
+        self._listeners: Final[set[ListenerEvents]] = set()
 
     async def open_feed(self, request: StreamingRequest) -> None:
         user, token = _credentials(request)
@@ -101,38 +100,45 @@ class StreamRoutes:
 
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
         user, token = _credentials(request)
-        if await self.events.is_closed_to_strangers():
+        if await self.board_watch.is_closed_to_strangers():
             response = await check_read_permission(self._link, request, user)
             if response.status != 200:
                 return response
         channels = frozenset(text for name, text in query_fields(request) if name == "channel")
-        wants_everything = not (user or channels)
         try:
-            account = await self.feed.admit(token) if token else None
-        except Refusal:
-            if wants_everything:
+            account, credential, user = await self._admit_listener(request, user, token, channels)
+        except Refusal as refusal:
+            if refusal.code is Code.NOT_AUTHORIZED or (token and not (user or channels)):
                 raise  # it is not known whose inbox that includes
-            account = ""  # these streams also open without a quorum; a later poll checks the token
-        if account is None and token and (self.events.requires_login or bearer_token(request)):
-            raise Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN)
-        stream = self._open(request, account or "")
-        if stream is None:
-            return None
-        listener = Listener(
-            account if wants_everything else user or None, channels, stream.write, stream.abort
-        )
-        if account is None or (account and user not in {"", account}):  # the token is not this user's
-            request.notifyFinish().addBoth(lambda _: self.events.remove(listener))
-            self.events.add(listener)
-            if account is not None:
-                self._subscribe(request, Subscription(token, stream, lambda _: None))
-        else:
-            request.notifyFinish().addBoth(lambda _: self._members.discard(listener))
-            self._members.add(listener)
-            events = MemberEvents(self._reads, stream, listener, token, self._online.initial_event)
-            self._subscribe(request, Subscription(token, stream, events.receive))
+            # The other streams also open without a quorum. A later poll checks the credential.
+            account, credential = "", token or NAME_PREFIX + user
+        stream = self._open(request, account)
+        if stream is not None:
+            listener = Listener(token if credential == token else "", user, channels)
+            events = ListenerEvents(self._reads, stream, listener, self._online.initial_event)
+            request.notifyFinish().addBoth(lambda _: self._listeners.discard(events))
+            self._listeners.add(events)
+            self._subscribe(request, Subscription(credential, stream, events.receive))
             events.receive(None)
         return None
+
+    async def _admit_listener(
+        self, request: StreamingRequest, user: str, token: str, channels: frozenset[str]
+    ) -> tuple[str, str, str]:
+        """Return a listener's account, its credential for the feed, and the user whose inbox it gets."""
+        account = await self.feed.admit(token) if token else None
+        if account is None and token and (self.board_watch.requires_login or bearer_token(request)):
+            raise Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN)
+        if account and user in {"", account}:
+            return account, token, user if channels else account
+        if user and await self.feed.admit(NAME_PREFIX + user) is not None:
+            return account or "", NAME_PREFIX + user, user
+        # Somebody else's protected inbox is left out.
+        if account:
+            return account, token, ""
+        if await self.feed.admit(NAME_PREFIX) is None:
+            raise Refusal(Code.NOT_AUTHORIZED)
+        return "", NAME_PREFIX, ""
 
     async def serve_updates(self, request: StreamingRequest) -> HttpResponse | None:
         """Answer with one page of updates, or with a stream if the client accepts one."""
@@ -174,7 +180,6 @@ class StreamRoutes:
 
     def close_all(self) -> None:
         """Close all streams. Their clients reconnect."""
-        self.events.close()
         for stream in self.streams:
             self.streams.close(stream)
 
@@ -187,17 +192,13 @@ class StreamRoutes:
         if isinstance(publication, publications.Presence):
             self._online.note(publication.user)
         self.feed.publication_received(publication)
-        if self.events:
-            self.events.publication_received(publication)
 
     def broadcast_presence(self) -> None:
         if event := self._online.change_event():
-            self.events.broadcast(event)
             if page_event := self._online.page_event(event):
                 self.feed.broadcast(page_event)
-            for listener in tuple(self._members):
-                if listener.has_heads:
-                    listener.write(event)
+            for listener in tuple(self._listeners):
+                listener.send_presence(event)
 
     def keep_alive(self) -> None:
         self.streams.broadcast(encode_event("alive", {}))

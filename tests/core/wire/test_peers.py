@@ -56,6 +56,8 @@ class FrameTests(SynchronousTestCase):
                 fields = [[[b"id", 1, 4000, b"body"]]]
             elif kind == "report":
                 fields[-1] = [3, 4]
+            elif kind == "online":
+                fields = [["ana"]]
             sent = frame(KINDS[kind](*fields))
             self.assertEqual(decode(encode(sent)), sent, kind)
 

@@ -6,15 +6,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations import basics as requests, settings
 from bulletin.core.operations.logins import ExtendLogin, LoginExtended
 from bulletin.core.operations.replies import LoggedIn, Noted
-from bulletin.core.wire.publications import (
-    ChangeNotice,
-    Head,
-    Presence,
-    write,
-    write_heads,
-)
-from bulletin.roles.web.presence import PRESENCE_TIMEOUT_SECONDS
-from tests.support.fake_board import WALL_TIME, FakeBoard
+from tests.support.fake_board import FakeBoard
 from tests.support.fake_browser import HOST, WebTestCase
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -149,83 +141,6 @@ class TokenTests(AuthenticationTestCase):
         response = self.request("/api/login", body={"user": "ana", "password": "x"})
         self.pass_time(6)
         self.assertEqual(response.status, 429)
-
-
-class EventTests(AuthenticationTestCase):
-    def publish_heads(self, *heads):
-        self.sockets.publish(*write_heads([Head(*head) for head in heads], 9, WALL_TIME))
-
-    def test_event_stream_announces_a_private_post_by_sequence_number_without_its_text(self):
-        self.board.write("geral", "um")
-        self.board.write("segredo", "psiu")
-        self.board.secret |= {SECRET, Stream(StreamKind.INBOX, "ana")}
-        self.pass_time(3)
-        ana, bia = self.listen(user="ana"), self.listen(user="bia")
-        self.assertEqual(ana.events, [("heads", {"channels": {"geral": 1}})])
-        for _ in range(3):  # heads are published repeatedly
-            self.publish_heads((StreamKind.CHANNEL, "segredo", 2), (StreamKind.INBOX, "ana", 7))
-        secret, private = ("fetch", {"channel": "segredo", "seq": 2}), ("fetch", {"user": "ana", "seq": 7})
-        self.assertEqual(ana.events[1:], [secret, private])
-        self.assertEqual(bia.events[1:], [secret])
-
-    def test_listeners_are_told_of_changed_settings_and_of_a_channel_that_becomes_public(self):
-        self.board.write("geral", "um")
-        self.board.write("segredo", "psiu")
-        self.board.secret.add(SECRET)
-        self.pass_time(3)
-        listener = self.listen()
-        self.sockets.publish(
-            write(ChangeNotice((), 9, WALL_TIME, ("geral",))),
-            write(ChangeNotice((), 9, WALL_TIME, ("segredo",))),
-        )
-        self.pass_time(3)
-        expected = [("settings", {"channel": name}) for name in ("geral", "segredo")]
-        self.assertEqual(listener.events[1:], expected)
-        self.board.secret.clear()
-        self.sockets.publish(write(ChangeNotice((), 9, WALL_TIME, ("segredo",))))
-        self.pass_time(3)
-        self.assertEqual(listener.events[3:], [expected[1], ("channel", {"channel": "segredo", "seq": 1})])
-        self.sockets.publish(*self.board.write("segredo", "Oi"))
-        self.assertEqual(listener.events[-1][1]["message"], "Oi")
-
-    def test_edited_post_is_sent_as_a_changed_event(self):
-        self.board.write("geral", "um", "dois")
-        self.pass_time(3)
-        listener = self.listen()
-        self.sockets.publish(write(ChangeNotice((Head(StreamKind.CHANNEL, "geral", 1),), 9, WALL_TIME)))
-        self.pass_time(0.1)
-        ((name, post),) = listener.events[1:]
-        self.assertEqual((name, post["seq"], post["message"]), ("changed", 1, "um"))
-
-    def test_presence_events_report_arrivals_and_departures(self):
-        self.board.write("geral", "um")
-        self.pass_time(3)
-        first = self.listen()
-        self.sockets.publish(write(Presence("ana", 9, WALL_TIME)))
-        self.pass_time(1)
-        second = self.listen()
-        here = ("present", {"here": ["ana"], "gone": []})
-        self.assertEqual([first.events[1:], second.events[1:]], [[here], [here]])
-        self.pass_time(PRESENCE_TIMEOUT_SECONDS + 2)
-        self.assertIn(("present", {"here": [], "gone": ["ana"]}), second.events)
-
-    def test_members_only_board_sends_no_events_to_anonymous_listeners(self):
-        self.log_in("ana")
-        self.board.write("geral", "um")
-        self.pass_time(3)
-        before = self.listen(user="bia")
-        self.board.closed = True
-        self.board.secret |= {GERAL, Stream(StreamKind.INBOX, "ana")}
-        self.pass_time(3)
-        self.assertIs(before.closed, True)
-        self.assertIs(self.web.health().ready, True)
-        self.assertEqual(self.listen(user="bia").status, 401)
-        self.sockets.silent.add("tcp://127.0.0.1:5555")
-        self.request("/api/events?user=ana", Authorization="Bearer bib_ana").transport.loseConnection()
-        self.sockets.silent.clear()
-        ana = self.request("/api/events?user=ana", Authorization="Bearer bib_ana")
-        self.pass_time(3)
-        self.assertEqual((ana.status, len(self.web.streams.streams)), (200, 1))
 
 
 class SharedBrowserTests(AuthenticationTestCase):

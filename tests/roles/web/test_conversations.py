@@ -1,7 +1,5 @@
 """Tests polls and group conversations over HTTP, against the real server logic."""
 
-from bulletin.core.board.model import StreamKind
-from bulletin.core.wire.publications import ChangeNotice, Head, write, write_heads
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_browser import WebTestCase
 
@@ -23,15 +21,3 @@ class ConversationTests(WebTestCase):
             self.assertEqual(
                 (post["enquete"]["opcoes"], post["enquete"]["contagens"]), (["2026", "2027"], counts)
             )
-
-    def test_only_a_listener_that_names_a_group_hears_of_it(self):
-        token, _, _ = map(self.board.account, ("ana", "bia", "7"))
-        form = f"user=ana&token={token}&members=bia&members=7"
-        channel = self.request("/api/group", body=form.encode()).json["channel"]
-        member, outsider = self.listen(channel=[channel]), self.listen()
-        self.pass_time(3)
-        head = Head(StreamKind.CHANNEL, channel, 1)
-        self.sockets.publish(*write_heads([head], 1, 0.0), write(ChangeNotice((head,), 2, 0.0, (channel,))))
-        self.pass_time(1)
-        self.assertEqual([name for name, _ in member.events], ["heads", "fetch", "fetch", "settings"])
-        self.assertEqual([name for name, _ in outsider.events], ["heads"])

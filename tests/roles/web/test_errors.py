@@ -181,10 +181,12 @@ class CorsTests(WebTestCase):
             "allow-headers: authorization, content-type, bulletin-board",
         ):
             self.assertIn(f"access-control-{expected}", preflight.head.lower())
+        events = self.request("/api/events", Origin=ALLOWED_ORIGIN)
+        self.pass_time(0.1)
         for response in (
             self.request("/api/login", body={"user": "ana"}, Origin=ALLOWED_ORIGIN),
             self.request("/api/history?channel=none", Origin=ALLOWED_ORIGIN),
-            self.request("/api/events", Origin=ALLOWED_ORIGIN),
+            events,
         ):
             head = response.head.lower()
             self.assertIn(f"access-control-allow-origin: {ALLOWED_ORIGIN}", head)

@@ -26,7 +26,7 @@ class ResponseMetricsTests(WebTestCase):
                 ("events", "200"): 1,
             },
         )
-        self.assertEqual(self.values("web_response_seconds_sum"), {})
+        self.assertLess(sum(self.values("web_response_seconds_sum").values()), 0.2)
 
     def test_latency_is_a_cumulative_histogram(self):
         connection = self.request("/api/channels", "POST", Content_Length="2")

@@ -79,6 +79,10 @@ class Peers:
         """Queue a message for a peer. It is sent at the end of this reactor turn."""
         self._messages[receiver].append(message)
 
+    def broadcast(self, message: PeerMessage) -> None:
+        for receiver in self._peer_ids():
+            self.send(receiver, message)
+
     def drain_frames(self, clock: Callable[[], int], now: Instant) -> Iterator[Frame]:
         """Empty the outgoing queues, and yield one frame per peer with the messages queued for that peer.
 

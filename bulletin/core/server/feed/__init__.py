@@ -6,7 +6,8 @@
     journal       remembers which things the recent log entries changed
     selection     picks the changes for one reply
     query         answers the ``changes`` operation with their current state
-    audience      admits the listeners, and decides who may see what
+    audience      admits the listeners, and decides what they and the proxy's subscribers may see
+    presence      remembers who is online on an invite-only board
     people        builds the events about new, changed and erased users
     attention     tells each listener which posts are for them, and which notify
     updates       answers the operation of that name, from which bots read all new posts

@@ -46,10 +46,10 @@ from bulletin.core.operations.feed import NAME_PREFIX, Changes, Delivery, ListCh
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.operations.threads import ThreadList, ThreadSummary
 from bulletin.core.server.feed.attention import FeedAttention
-from bulletin.core.server.feed.audience import Audience, Listeners
+from bulletin.core.server.feed.audience import Audience, Listeners, Strangers
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
 from bulletin.core.server.feed.people import erased_users, people_events, with_profiles
-from bulletin.core.server.feed.selection import select_changes
+from bulletin.core.server.feed.selection import is_unpublished, select_changes
 from bulletin.core.server.reading.queries import declared_settings, shared_channel_settings
 from bulletin.core.server.reading.thread_queries import one_thread
 from bulletin.core.server.request_steps import IndexQuery, Read, Request
@@ -108,16 +108,15 @@ async def list_changes(
     incomplete = Changes(cursor, listeners.users, is_complete=False, deliveries=())
     if since is None or not journal.horizon <= since <= applied:
         return incomplete
-    changes = journal.changes_after(since)
-    if query.only_read:
-        changes = [change for change in changes if change.kind is Kind.READ]
+    changes, new_counts = _wanted(query, board, journal, since)
     changes, stale_channels = select_changes(board, changes, listeners)
     # Only listeners that cache people understand the event of an erasure.
     if len(changes) > REPLY_CHANGES_MAX or (not query.caches_people and erased_users(board, changes)):
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels)
-    posts_max = inf if query.listeners else OWN_POSTS_MAX
-    if not query.only_read and await posts.read(journal.posts_after(since), changes, listeners, posts_max):
+    # A woken client follows few of its channels, so it reads their posts itself.
+    posts_max = 0 if query.unpublished else inf if query.listeners else OWN_POSTS_MAX
+    if not query.only_read and await posts.read(new_counts, changes, listeners, posts_max):
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
         await Read(Query(ReadLevel.LOCAL), trusted=True)
         if board.applied_state().applied != applied:
@@ -129,6 +128,23 @@ async def list_changes(
     )
     deliveries = _group(chain(people, events)) if listeners else ()
     return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())
+
+
+def _wanted(
+    query: ListChanges, board: StateMachine, journal: Journal, since: int
+) -> tuple[list[Change], dict[str, int]]:
+    """Return the changes that a request asks for, and the number of new posts by channel."""
+    changes = journal.changes_after(since)
+    if query.only_read:
+        return [change for change in changes if change.kind is Kind.READ], {}
+    new_counts = journal.posts_after(since)
+    if not query.unpublished:
+        return changes, new_counts
+    strangers = Strangers(board)
+    return (
+        [change for change in changes if is_unpublished(change, strangers)],
+        {name: count for name, count in new_counts.items() if not strangers.hear_of_stream(name)},
+    )
 
 
 def _index_in(cursor: str, journal: Journal) -> int | None:

@@ -5,7 +5,7 @@ from functools import cache
 from typing import Final
 
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.server.feed.audience import Listeners
+from bulletin.core.server.feed.audience import Listeners, Strangers
 from bulletin.core.server.feed.journal import Change, Kind
 
 POST_CHANGES_MAX: Final = 1000
@@ -13,6 +13,17 @@ POST_CHANGES_MAX: Final = 1000
 
 _OF_USERS: Final = Kind.READ, Kind.THREAD, Kind.ACCOUNT
 _OF_POSTS: Final = Kind.REACTION, Kind.VOTE, Kind.EDIT, Kind.MESSAGE
+_OF_PEOPLE: Final = Kind.JOINED, Kind.PERSON, Kind.ADMINISTRATOR
+_OF_STREAMS: Final = *_OF_POSTS, Kind.CHANNEL, Kind.CREATED, Kind.LISTING
+
+
+def is_unpublished(change: Change, strangers: Strangers) -> bool:
+    """Return whether subscribers have got only a wake-up for a change."""
+    if change.kind in _OF_STREAMS:
+        return not strangers.hear_of_stream(change.name)
+    if change.kind in _OF_PEOPLE:
+        return not strangers.hear_of_person(change.name)
+    return change.kind in (Kind.ACCOUNT, Kind.REPORT)
 
 
 def select_changes(

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Hashable, Sequence
 from typing import Any, Final
 
-from bulletin.core.board.access.permissions import is_read_restricted
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.settings import IMPORTING
 from bulletin.core.board.state_machine import StateMachine
@@ -82,19 +81,18 @@ class Proposals:
         if post is not None and post.imported:
             # History is no news: nothing is published or pushed, except that the channel has opened.
             if settings.get(IMPORTING, post.stream) is None:
-                self._publisher.publish_settings_change([post.stream], now)
+                self._publisher.publish_settings_change([post.stream], board, now)
         elif post is not None:
-            is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
-            self._publisher.publish(post, now, secret=is_hidden)
+            self._publisher.publish(post, board, now)
         elif not outcome.answer.code:
             for stream, seq in operation.changed_posts(outcome, board):
                 self._publisher.publish_post_change(
-                    Head(board.streams.by_name[stream].kind, stream, seq), now
+                    Head(board.streams.by_name[stream].kind, stream, seq), board, now
                 )
             if channels := operation.changed_channels(outcome, board):
-                self._publisher.publish_settings_change(channels, now)
+                self._publisher.publish_settings_change(channels, board, now)
         if post is None:
-            self._publisher.publish_changed_rows(outcome.rows, now)
+            self._publisher.publish_changed_rows(outcome.rows, board, now)
             self._security_log.record_command(outcome)
 
     def drain(self) -> list[Request]:

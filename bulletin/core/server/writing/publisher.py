@@ -5,11 +5,15 @@ proposed it, unless that server dies. Every :data:`BEACON_INTERVAL_SECONDS` seco
 ``seq``) of each stream that changed in the last :data:`RECENT_HEAD_SECONDS` seconds. A reader therefore notices a lost
 publication within two seconds, even if it was the last one in its stream. A new leader has applied the same
 posts, and continues to publish their heads.
+
+A publication names only what a stranger may read. Anything else becomes a wake-up, after which clients ask
+``changes`` with their token.
 """
 
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
+from bulletin.core.board.access.permissions import is_read_restricted
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.rows import Row, SettingRow, StreamRow
 from bulletin.core.board.settings import (
@@ -29,13 +33,17 @@ from bulletin.core.board.settings import (
     QUIET_HOURS,
     ROLE,
 )
+from bulletin.core.board.state import BoardState
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.limits import HEADS_PER_FRAME_MAX
+from bulletin.core.server.feed.audience import Strangers
 from bulletin.core.wire.publications import (
+    WAKE_UP_NAME,
     ChangeNotice,
     Election,
     Frames,
     Head,
+    Heads,
     Presence,
     write,
     write_heads,
@@ -57,6 +65,9 @@ HEADS_MAX: Final = 16_384
 Beyond that, the one that has gone longest without a new post is forgotten.
 """
 
+_PREFERENCES: Final = NOTIFY, BLOCKED, MUTED_CONVERSATION, QUIET_HOURS, PAUSE
+"""The settings that only their user may read, and that the user's other devices must learn at once."""
+
 
 class Publisher:
     """Collects the publications of a reactor turn.
@@ -68,12 +79,14 @@ class Publisher:
     def __init__(self, lamport: LamportClock, *, flat_only: bool = False) -> None:
         self._lamport = lamport
         self._flat_only = flat_only
-        self._heads: dict[str, tuple[StreamKind, int, float]] = {}
-        """The kind, last ``seq`` and change time of each stream, ordered from oldest to newest change."""
+        self._heads: dict[str, tuple[StreamKind, int, int, float]] = {}
+        """The kind, ``seq``, Lamport clock and time of each stream's last post, from the oldest to the newest."""
         self._queue: list[Frames | Callable[[int], Iterable[Frames]]] = []
         """Encoded posts, which keep their own Lamport clock, and functions that encode a notice with a clock."""
         self._changed_posts: Final[set[tuple[str, int]]] = set()
         """The posts that have a change notice in the queue. One serves a whole group of votes."""
+        self._wake_ups: Final[dict[type, Callable[[int], Iterable[Frames]]]] = {}
+        """At most one of each type of publication leaves in a reactor turn."""
         self._beacon_at = float("-inf")
         self._was_leader = False
         self.published = 0
@@ -85,64 +98,82 @@ class Publisher:
         """Record the new head (last ``seq``) of a stream. Every server calls this for every post that it applies."""
         heads = self._heads
         heads.pop(post.stream, None)
-        heads[post.stream] = (post.kind, post.seq, now.monotonic)
+        heads[post.stream] = (post.kind, post.seq, post.clock, now.monotonic)
         if len(heads) > HEADS_MAX:
             del heads[next(iter(heads))]
 
-    def publish(self, post: Post, now: Instant, *, secret: bool = False) -> None:
-        """Publish a post that this server proposed.
-
-        :param secret: whether the post is restricted. Only its ``seq`` is published then, and authorized
-            readers fetch it.
-        """
+    def publish(self, post: Post, board: BoardState, now: Instant) -> None:
+        """Publish a post that this server proposed, or a wake-up if it is restricted."""
         self.published += 1
         if not self.has_subscribers:
             return
-        if secret:
+        settings = board.settings
+        if not (settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)):
+            self._queue.append(write_post(post, flat_only=self._flat_only))
+        elif Strangers(board).hear_everything:
             head = Head(post.kind, post.stream, post.seq)
             self._queue.append(lambda clock: write_heads([head], clock, now.wall))
         else:
-            self._queue.append(write_post(post, flat_only=self._flat_only))
+            self._wake_ups[Heads] = lambda clock: write_heads([_wake_up(post.clock)], clock, now.wall)
 
-    def publish_presence(self, user: str, now: Instant) -> None:
-        if self.has_subscribers:
+    def publish_presence(self, user: str, board: BoardState, now: Instant) -> bool:
+        """Announce a user as online. Return false instead if strangers may not learn that."""
+        is_public = Strangers(board).hear_of_people
+        if is_public and self.has_subscribers:
             self._queue.append(lambda clock: [write(Presence(user, clock, now.wall))])
+        return is_public
 
-    def publish_post_change(self, post: Head, now: Instant) -> None:
+    def publish_post_change(self, post: Head, board: BoardState, now: Instant) -> None:
         """Announce that a post was edited or deleted, or that its reactions changed."""
-        if self.has_subscribers and (post.stream, post.seq) not in self._changed_posts:
-            self._changed_posts.add((post.stream, post.seq))
+        if not self.has_subscribers or (post.stream, post.seq) in self._changed_posts:
+            return
+        self._changed_posts.add((post.stream, post.seq))
+        if self._public([post.stream], Strangers(board).hear_of_stream, now):
             self._queue.append(lambda clock: [write(ChangeNotice((post,), clock, now.wall))])
 
-    def publish_settings_change(self, channels: Sequence[str], now: Instant) -> None:
-        if self.has_subscribers:
-            self._queue.append(lambda clock: [write(ChangeNotice((), clock, now.wall, tuple(channels)))])
+    def publish_settings_change(self, channels: Sequence[str], board: BoardState, now: Instant) -> None:
+        if self.has_subscribers and (named := self._public(channels, Strangers(board).hear_of_stream, now)):
+            self._queue.append(lambda clock: [write(ChangeNotice((), clock, now.wall, named))])
 
-    def publish_changed_rows(self, rows: Sequence[Row], now: Instant) -> None:
+    def publish_changed_rows(self, rows: Sequence[Row], board: BoardState, now: Instant) -> None:
         """Tell subscribers about the people, pins and board settings that a command's rows have changed."""
         if not self.has_subscribers:
             return
-        settings = [row for row in rows if isinstance(row, SettingRow)]
+        strangers, settings = Strangers(board), [row for row in rows if isinstance(row, SettingRow)]
         people = {row.name for row in rows if isinstance(row, StreamRow) and row.kind is StreamKind.INBOX}
-        own = PASSWORD, DISPLAY_NAME, NOTIFY, BLOCKED, MUTED_CONVERSATION, QUIET_HOURS, PAUSE
-        people |= {row.subject for row in settings if row.setting in own}
+        people |= {row.subject for row in settings if row.setting in (PASSWORD, DISPLAY_NAME)}
         people |= {
             row.which for row in settings if row.setting in (ADMINISTRATOR, BANNED, MUTED) and not row.subject
         }
-        board = any(row.setting in (BOARD_NAME, POLICY, CHANNEL_POLICY) for row in settings)
+        with_preferences = [row.subject for row in settings if row.setting in _PREFERENCES]
+        people.update(self._public(with_preferences, lambda _: strangers.hear_everything, now))
+        of_board = any(row.setting in (BOARD_NAME, POLICY, CHANNEL_POLICY) for row in settings)
         # A setup gives its channel an owner. The roles that a removal ends are left out, since everybody
-        # would learn which private channels the person was in.
+        # would learn which channels the person was in.
         channels = {
-            row.subject for row in settings if row.setting == PINNED or (board and row.setting == ROLE)
+            row.subject for row in settings if row.setting == PINNED or (of_board and row.setting == ROLE)
         }
-        if people or channels or board:
-            changes = _bounded(channels), _bounded(people), board
+        changes = (
+            self._public(_bounded(channels), strangers.hear_of_stream, now),
+            self._public(_bounded(people), strangers.hear_of_person, now),
+            of_board,
+        )
+        if any(changes):
             self._queue.append(lambda clock: [write(ChangeNotice((), clock, now.wall, *changes))])
+
+    def _public(
+        self, names: Sequence[str], is_public: Callable[[str], bool], now: Instant
+    ) -> tuple[str, ...]:
+        """Return the names that may be published. A wake-up stands for the others."""
+        public = tuple(filter(is_public, names))
+        if len(public) < len(names):
+            self._wake_ups[ChangeNotice] = lambda clock: [write(ChangeNotice((), clock, now.wall))]
+        return public
 
     def publish_election(self, name: str, now: Instant) -> None:
         self._queue.append(lambda clock: [write(Election(name, clock, now.wall))])
 
-    def tick(self, now: Instant, *, leads: bool) -> None:
+    def tick(self, board: BoardState, now: Instant, *, leads: bool) -> None:
         """Publish the recently changed heads (last ``seq``) if this server is the leader and a beacon is due."""
         if now.monotonic - self._beacon_at < BEACON_INTERVAL_SECONDS:
             return
@@ -152,13 +183,20 @@ class Publisher:
             leads,
         )
         while self._heads:
-            stream, (_, _, changed_at) = next(iter(self._heads.items()))
+            stream, (*_, changed_at) = next(iter(self._heads.items()))
             if now.monotonic - changed_at < retention:
                 break
             del self._heads[stream]
         if leads and self._heads and self.has_subscribers:
-            heads = [Head(kind, stream, seq) for stream, (kind, seq, _) in self._heads.items()]
-            self._queue.append(lambda clock: write_heads(heads, clock, now.wall))
+            self._queue.append(lambda clock: write_heads(self._beacon(Strangers(board)), clock, now.wall))
+
+    def _beacon(self, strangers: Strangers) -> list[Head]:
+        """Filter the heads only now, since a channel may have become private after its last post."""
+        heads: dict[str, Head] = {}
+        for stream, (kind, seq, clock, _) in self._heads.items():
+            head = Head(kind, stream, seq) if strangers.hear_of_stream(stream) else _wake_up(clock)
+            heads[head.stream] = head
+        return list(heads.values())
 
     def drain(self) -> list[Frames]:
         """Return the queued publications, and empty the queue. Notices get their Lamport clock now.
@@ -166,13 +204,18 @@ class Publisher:
         The queue is bounded: it holds only the publications for one reactor turn's replies, and the latest
         post numbers of at most :data:`HEADS_MAX` streams.
         """
-        if not self._queue:
+        if not (self._queue or self._wake_ups):
             return []
-        queue, self._queue = self._queue, []
+        queue, self._queue = [*self._queue, *self._wake_ups.values()], []
+        self._wake_ups.clear()
         self._changed_posts.clear()
         return [
             frames for item in queue for frames in (item(self._lamport.tick()) if callable(item) else (item,))
         ]
+
+
+def _wake_up(clock: int) -> Head:
+    return Head(StreamKind.INBOX, WAKE_UP_NAME, clock)
 
 
 def _bounded(names: set[str]) -> tuple[str, ...]:

@@ -190,14 +190,17 @@ class RosterTests(SpaceTestCase):
         updates = str(self.done("updates", **bot, cursor=cursor))
         self.assertEqual(("@robo antes" in updates, "@robo depois" in updates), (False, True))
 
-    def test_subscribers_hear_of_every_channel(self):
+    def test_woken_member_hears_of_every_channel(self):
+        cursor = self.done("changes", **self.bia)["cursor"]
         self.cluster.leader.published.clear()
         self.roles(self.bia, members=["eva"])
         self.change(self.bia, "papel", None, channel=SPACE, which="eva")
         notices = [
             each for each in starmap(read, self.cluster.leader.published) if isinstance(each, ChangeNotice)
         ]
-        self.assertEqual([set(notice.settings) for notice in notices], [set(CHANNELS)] * 2)
+        self.assertEqual([notice.is_wake_up for notice in notices], [True] * 2)
+        deliveries = self.done("changes", **self.bia, cursor=cursor, unpublished=True)["deliveries"]
+        self.assertEqual({event["channel"] for one in deliveries for event in one["events"]}, set(CHANNELS))
 
     def test_a_mute_in_one_channel_holds_in_all(self):
         self.change(self.caio, "silenciado", 60, channel=CHAT, which="dora")

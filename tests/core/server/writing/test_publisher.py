@@ -10,7 +10,8 @@ from bulletin.core.server.writing.publisher import (
     RECENT_HEAD_SECONDS,
     Publisher,
 )
-from bulletin.core.wire.publications import Election, Head, Heads, Publication, Published, read
+from bulletin.core.wire.publications import ChangeNotice, Election, Head, Heads, Publication, Published, read
+from tests.support.core_backed_board import CoreBoard
 
 POST = Post(
     kind=StreamKind.CHANNEL,
@@ -33,12 +34,15 @@ POST = Post(
 class PublisherTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.publisher = Publisher(LamportClock())
+        self.cluster = CoreBoard()
+        self.cluster.write("geral")
+        self.board = self.cluster.leader.replica.board
 
     def drain(self) -> list[Publication]:
         return [read(*frames) for frames in self.publisher.drain()]
 
     def test_post_is_published_with_its_stream_as_the_topic(self) -> None:
-        self.publisher.publish(POST, Instant(1.0, 1.0))
+        self.publisher.publish(POST, self.board, Instant(1.0, 1.0))
         ((topic, body),) = self.publisher.drain()
         self.assertEqual(topic, b"geral")
         published = read(topic, body)
@@ -51,30 +55,46 @@ class PublisherTests(SynchronousTestCase):
         lamport, now = LamportClock(), Instant(1.0, 1.0)
         self.publisher = Publisher(lamport)
         self.publisher.publish_election("server1", now)
-        self.publisher.publish(POST, now)
-        self.publisher.publish(POST, now, secret=True)
+        self.publisher.publish(POST, self.board, now)
+        self.publisher.publish_settings_change(["geral"], self.board, now)
         lamport.receive(50)
         self.assertEqual([publication.clock for publication in self.drain()], [51, POST.clock, 52])
 
-    def test_secret_post_is_announced_by_channel_and_sequence_number_without_its_text(self) -> None:
-        self.publisher.publish(POST, Instant(1.0, 1.0), secret=True)
-        (heads,) = self.drain()
-        assert isinstance(heads, Heads)
-        self.assertEqual([(head.stream, head.seq) for head in heads.heads], [("geral", 3)])
+    def test_restricted_posts_and_changes_of_a_turn_become_one_wake_up_each(self) -> None:
+        self.cluster.configure("politica", "convite")
+        now = Instant(1.0, 1.0)
+        for post in (POST, attrs.evolve(POST, seq=4, clock=12)):
+            self.publisher.publish(post, self.board, now)
+            self.publisher.publish_post_change(Head(post.kind, post.stream, post.seq), self.board, now)
+        wake_ups = [Heads((Head(StreamKind.INBOX, "servers", 12),), 1, 1.0), ChangeNotice((), 2, 1.0)]
+        self.assertEqual(self.drain(), wake_ups)
+        self.assertEqual(self.drain(), [])
+
+    def test_beacon_omits_a_channel_that_has_become_restricted(self) -> None:
+        self.publisher.record_head(POST, Instant(10.0, 0.0))
+        self.publisher.tick(self.board, Instant(10.5, 7.0), leads=True)
+        self.cluster.configure("politica", "convite")
+        self.assertEqual(self.drain(), [Heads((Head(StreamKind.INBOX, "servers", POST.clock),), 1, 7.0)])
+
+    def test_restricted_post_is_announced_by_its_number_while_the_upgrade_is_held(self) -> None:
+        self.cluster.configure("politica", "convite")
+        self.board.level = 25
+        self.publisher.publish(POST, self.board, Instant(1.0, 1.0))
+        self.assertEqual(self.drain(), [Heads((Head(StreamKind.CHANNEL, "geral", 3),), 1, 1.0)])
 
     def test_nothing_is_published_without_subscribers(self) -> None:
         self.publisher.has_subscribers = False
-        self.publisher.publish(POST, Instant(1.0, 1.0))
+        self.publisher.publish(POST, self.board, Instant(1.0, 1.0))
         self.publisher.record_head(POST, Instant(10.0, 0.0))
-        self.publisher.tick(Instant(10.0, 0.0), leads=True)
+        self.publisher.tick(self.board, Instant(10.0, 0.0), leads=True)
         self.assertEqual(self.drain(), [])
         self.publisher.has_subscribers = True
-        self.publisher.tick(Instant(10.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
+        self.publisher.tick(self.board, Instant(10.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
         self.assertEqual([type(each) for each in self.drain()], [Heads])
 
     def test_flat_only_publisher_sends_a_post_without_the_service_key(self) -> None:
         self.publisher = Publisher(LamportClock(), flat_only=True)
-        self.publisher.publish(POST, Instant(1.0, 1.0))
+        self.publisher.publish(POST, self.board, Instant(1.0, 1.0))
         ((_, body),) = self.publisher.drain()
         self.assertNotIn(b"service", body)
 
@@ -88,37 +108,38 @@ class PublisherTests(SynchronousTestCase):
         """A failover can take the 20 seconds used here if the crashed leader had a long lease in etcd."""
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         for seconds in (11.0, 15.0, 25.0):
-            self.publisher.tick(Instant(seconds, 0.0), leads=False)
+            self.publisher.tick(self.board, Instant(seconds, 0.0), leads=False)
         self.assertEqual(self.drain(), [])
-        self.publisher.tick(Instant(30.0, 7.0), leads=True)
+        self.publisher.tick(self.board, Instant(30.0, 7.0), leads=True)
         self.assertEqual(self.drain(), [Heads((Head(StreamKind.CHANNEL, "geral", 3),), 1, 7.0)])
-        self.publisher.tick(Instant(30.0 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
+        self.publisher.tick(self.board, Instant(30.0 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
 
     def test_leader_republishes_the_latest_post_number_of_a_channel_for_a_limited_time(self) -> None:
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.record_head(attrs.evolve(POST, seq=4), Instant(10.5, 0.0))
-        self.publisher.tick(Instant(10.5, 7.0), leads=True)
+        self.publisher.tick(self.board, Instant(10.5, 7.0), leads=True)
         heads = Heads((Head(StreamKind.CHANNEL, "geral", 4),), 1, 7.0)
         self.assertEqual(self.drain(), [heads])
-        self.publisher.tick(Instant(10.5 + BEACON_INTERVAL_SECONDS / 2, 7.0), leads=True)
+        self.publisher.tick(self.board, Instant(10.5 + BEACON_INTERVAL_SECONDS / 2, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
-        self.publisher.tick(Instant(10.5 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
+        self.publisher.tick(self.board, Instant(10.5 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [attrs.evolve(heads, clock=2)])
-        self.publisher.tick(Instant(10.5 + RECENT_HEAD_SECONDS, 7.0), leads=True)
+        self.publisher.tick(self.board, Instant(10.5 + RECENT_HEAD_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
 
     def test_follower_publishes_the_latest_post_numbers_only_once_it_becomes_the_leader(self) -> None:
         self.publisher.record_head(POST, Instant(10.0, 0.0))
-        self.publisher.tick(Instant(11.0, 0.0), leads=False)
+        self.publisher.tick(self.board, Instant(11.0, 0.0), leads=False)
         self.assertEqual(self.drain(), [])
-        self.publisher.tick(Instant(11.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
+        self.publisher.tick(self.board, Instant(11.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
         self.assertEqual(len(self.drain()), 1)
 
     def test_latest_post_numbers_are_published_for_at_most_heads_max_channels_in_several_frames(self) -> None:
+        self.board.level = 25  # These channels don't exist, so a later level would not name them.
         for number in range(HEADS_MAX + 10):
             self.publisher.record_head(attrs.evolve(POST, stream=f"c{number}"), Instant(0.0, 0.0))
-        self.publisher.tick(Instant(1.0, 0.0), leads=True)
+        self.publisher.tick(self.board, Instant(1.0, 0.0), leads=True)
         frames = self.drain()
         self.assertEqual(len(frames), HEADS_MAX // HEADS_PER_FRAME_MAX)
         streams = [head.stream for frame in frames if isinstance(frame, Heads) for head in frame.heads]

@@ -205,7 +205,9 @@ declare namespace Requests {
     & May<'so_lido' | 'only_read', boolean>
     & May<'contagens_reacoes' | 'reaction_counts', boolean>
     & May<'cache_pessoas' | 'caches_people', boolean>
-    & May<'atencao' | 'attention', boolean>;
+    & May<'atencao' | 'attention', boolean>
+    & May<'nao_publicadas' | 'unpublished', boolean>
+    & May<'online', number>;
   type Channel =
     & May<'user', string>
     & Must<'canal' | 'channel' | 'name', string>
@@ -1049,6 +1051,7 @@ declare namespace Replies {
     completo: boolean;
     complete: boolean;
     deliveries: Delivery[];
+    online?: string[];
   }
   interface ChannelCreated {
     existente: boolean;

@@ -1,0 +1,125 @@
+"""Asks ``changes`` after a wake-up, and turns the reply into the notices that were not published.
+
+A wake-up reaches every subscriber, and most concern somebody else. So a client that learns nothing about its
+streams asks less and less often.
+"""
+
+from collections.abc import Callable, Iterable
+from math import inf
+from typing import Any, Final
+
+from bulletin.core.board.model import StreamKind
+from bulletin.core.client.caller import Caller, FinishedCall
+from bulletin.core.client.reader import Reader
+from bulletin.core.client.streams import Stream
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import Refusal
+from bulletin.core.operations.feed import Changes, ListChanges
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.wire.publications import WAKE_UP_NAME, ChangeNotice, Head, Heads, Publication
+
+PAUSE_SECONDS_MIN: Final = 0.15
+PAUSE_SECONDS_MAX: Final = 1.0
+"""The range of the time between two requests."""
+
+
+class WakeUps:
+    """Keeps a `Reader` current on restricted streams. Without a token there are none, and it asks nothing.
+
+    :param on_notice: gets each head list and change notice, as if it had been published.
+    :param on_gap: is called when the board can't tell all that has changed.
+    """
+
+    def __init__(
+        self,
+        caller: Caller,
+        reader: Reader,
+        now: Callable[[], Instant],
+        on_notice: Callable[[Publication], object],
+        on_gap: Callable[[], object],
+    ) -> None:
+        self._caller, self._reader, self._now = caller, reader, now
+        self._on_notice, self._on_gap = on_notice, on_gap
+        self._cursor = ""
+        self._last_wake_up = 0
+        """The number of the latest restricted post. Beacons repeat it."""
+        self._is_due = True  # The first request gets a cursor, so that the first wake-up finds its changes.
+        self._is_asking = False
+        self._asked_at, self._pause = -inf, 0.0
+
+    def handle_publication(self, publication: Publication) -> None:
+        if isinstance(publication, ChangeNotice):
+            self._is_due |= publication.is_wake_up
+        elif isinstance(publication, Heads):
+            for head in publication.heads:
+                if head.stream == WAKE_UP_NAME and head.seq != self._last_wake_up:
+                    self._last_wake_up, self._is_due = head.seq, True
+        self.tick()
+
+    def tick(self) -> None:
+        """Send the request that a wake-up has made due, unless the previous one was too recent."""
+        if self._is_asking or not (self._is_due and self._caller.token and self._reader.streams):
+            return
+        now = self._now().monotonic
+        if now < self._asked_at + self._pause:
+            return
+        if now > self._asked_at + 2 * PAUSE_SECONDS_MAX:  # the board was quiet
+            self._pause = 0.0
+        self._is_due, self._is_asking, self._asked_at = False, True, now
+        request = ListChanges(
+            ReadLevel.LINEARIZABLE, cursor=self._cursor, caches_people=True, unpublished=True
+        )
+        self._caller.call(request, self._on_reply)
+
+    def _on_reply(self, finished: FinishedCall) -> None:
+        changes, self._is_asking = finished.outcome, False
+        if not isinstance(changes, Changes):
+            # The reader reports such failures, when it polls its streams.
+            self._is_due |= not isinstance(changes, Refusal) or changes.retry_after is not None
+            self._pause = PAUSE_SECONDS_MAX
+            return
+        had_cursor, self._cursor = bool(self._cursor), changes.cursor
+        events = [event for delivery in changes.deliveries for event in delivery.events]
+        heads, notice = _new_heads(events), _change_notice(events, changes.users[0] or "")
+        is_concerned = any(
+            Stream(head.kind, head.stream) in self._reader.streams for head in (*heads, *notice.heads)
+        )
+        longer = min(PAUSE_SECONDS_MAX, max(PAUSE_SECONDS_MIN, 2 * self._pause))
+        self._pause = PAUSE_SECONDS_MIN if is_concerned else longer
+        if not notice.is_wake_up:
+            self._on_notice(notice)
+        for head in heads:
+            self._reader.note_head(Stream(head.kind, head.stream), head.seq, is_published=False)
+        if heads:
+            self._on_notice(Heads(heads, 0, 0.0))
+        if not changes.is_complete or any(map(_is_gap, events)):
+            self._reader.fetch_all()
+            if had_cursor:
+                self._on_gap()
+
+
+def _head_of(event: dict[str, Any]) -> Head:
+    post = event.get("post", event)
+    if "channel" in post:
+        return Head(StreamKind.CHANNEL, post["channel"], post["seq"])
+    return Head(StreamKind.INBOX, post["topic"], post["seq"])
+
+
+def _named(events: list[dict[str, Any]], *names: str) -> Iterable[dict[str, Any]]:
+    return (event for event in events if event["event"] in names and not _is_gap(event))
+
+
+def _is_gap(event: dict[str, Any]) -> bool:
+    return event["event"] == "erased" or event == {"event": "stale"}
+
+
+def _new_heads(events: list[dict[str, Any]]) -> tuple[Head, ...]:
+    return tuple(map(_head_of, _named(events, "post", "stale")))
+
+
+def _change_notice(events: list[dict[str, Any]], user: str) -> ChangeNotice:
+    posts = tuple(dict.fromkeys(map(_head_of, _named(events, "edit", "reactions", "votes"))))
+    channels = tuple(event["channel"] for event in _named(events, "channel"))
+    people = [person["name"] for event in _named(events, "people", "strangers") for person in event["people"]]
+    people += [user for _ in _named(events, "account")]
+    return ChangeNotice(posts, 0, 0.0, channels, tuple(people))
