@@ -129,7 +129,7 @@ class HomeTests(BrowserCase):
         self.act("bia", "publish", channel="incidentes", message="Disco cheio")
         owner = self.person("marta")
         owner.log_in_with_password(PASSWORD, "/#@")
-        wait_for_texts(owner, "#home-questions [href='#incidentes'] .count", ["1"])
+        wait_for_texts(owner, "#home-channels [href='#incidentes'] .count", ["1"])
 
     def test_offline_the_staff_learn_of_a_missing_reply_and_can_keep_its_question_waiting(self):
         self.create_class("Cálculo")

@@ -240,7 +240,7 @@ class TermTests(BrowserCase):
         teacher = self.teacher
         self.write("zeca", "message", to="marta", message="Posso entregar amanhã?")
         click(teacher, "#menu:has(#elsewhere:not([hidden]))")
-        teacher.expect(lambda: len(teacher.find_all("#side li"))).to_equal(5)
+        teacher.expect(lambda: len(teacher.find_all("#side :not(#notes) > li"))).to_equal(5)
         row, lists = teacher.find("#side [data-key='@zeca']").rect, teacher.find("#lists").rect
         self.assertTrue(0 <= row["y"] - lists["y"] <= lists["height"] - row["height"], (row, lists))
         self.check_screen(teacher, "space-sidebar")

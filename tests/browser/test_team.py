@@ -136,7 +136,7 @@ class TeamTests(BrowserCase):
             ana.find(f"#side [aria-current][href='{place}']")  # the page follows the address in a later task
             ana.wait_until_gone("#side [aria-current] .count" if place != "#@" else "#side .count")
         ana.expect_all(UNREAD_CHANNELS).to_be_absent()
-        ana.find("#people [href='#@ana']").click()
+        ana.find("#notes a").click()
         ana.send_posts("buy milk")
         ana.wait_for_posts(["buy milk"])
 

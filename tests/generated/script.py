@@ -184,6 +184,8 @@ def own_settings(board):
     board.set("bia", "lido", 1, which="forum", generation=1)
     board.set("bia", "bloqueado", which="davi")
     board.set("bia", "conversa_silenciada", which="davi")
+    board.set("bia", "canal_favorito", which="geral")
+    board.set("bia", "conversa_favorita", which="davi")
     board.set("bia", "sossego", "22:00-07:00 UTC")
     board.set("bia", "pausa", 3600)
     board.do("bia", "find_people", matching="davi")

@@ -131,6 +131,7 @@ class AccessControlTests(BoardTestCase):
                 {"user": caio, "setting": "banido", "which": ana, "value": True},
                 {"user": caio, "setting": "apelido", "which": ana},
                 {"user": ana, "setting": "avisos", "which": public, "value": "nada"},
+                {"user": ana, "setting": "canal_favorito", "which": public, "value": True},
                 {"user": caio, "channel": public, "setting": "anuncios", "value": True},
                 {"user": caio, "channel": public, "setting": "fios", "value": True},
                 {"user": caio, "channel": public, "setting": "mencao_todos", "value": True},

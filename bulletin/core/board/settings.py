@@ -622,6 +622,16 @@ MUTED_CONVERSATION: Final = declare("conversa_silenciada", Scope.OWN, Key.USER, 
     personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
 """Another user's private messages arrive, but don't notify."""
 
+STARRED_CHANNEL: Final = declare("canal_favorito", Scope.OWN, Key.CHANNEL, TRUE,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False,
+    first_level=26)
+"""The sidebar lists this channel or group first."""
+
+STARRED_CONVERSATION: Final = declare("conversa_favorita", Scope.OWN, Key.USER, TRUE,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
+"""The sidebar lists the private conversation with this user first."""
+
 QUIET_HOURS: Final = declare("sossego", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True)])

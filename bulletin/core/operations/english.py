@@ -52,6 +52,7 @@ SETTINGS: Final = {
     "silenciado": "muted", "guardar_dias": "keep_days", "guardar_posts": "keep_posts", "titulo": "title",
     "arquivado": "archived", "anuncios": "announcements", "fios": "threads", "mencao_todos": "mention_all",
     "removido": "deleted", "senha": "password", "ficha": "token", "apelido": "display_name", "lido": "read",
+    "canal_favorito": "starred_channel", "conversa_favorita": "starred_conversation",
     "avisos": "notifications", "limite_ritmo": "rate_limit", "sem_limite": "rate_exempt",
     "bloqueado": "blocked", "conversa_silenciada": "muted_conversation", "sossego": "quiet_hours",
     "pausa": "pause", "anonimas": "anonymous_questions",

@@ -28,6 +28,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
     settings.REACTION, settings.REACTION_TIMES, settings.VOTE, settings.PINNED, *settings.QUESTION_STATE,
     settings.TOPIC, settings.TOPIC_AUTHOR, settings.BULK_DELETED, settings.LAST_DELETED, settings.STAFF_POSTS,
     settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH, settings.TRUSTED_DATE,
+    settings.STARRED_CHANNEL, settings.STARRED_CONVERSATION,
     settings.EMAIL, settings.MAILED_LINK, settings.MAIL_CONFIG, settings.MAIL_ROUND,
     settings.MAIL_OWED, settings.MAIL_FAILURE, settings.SUMMARIES_PAUSED,
     settings.SAVED, settings.SCHEDULED,

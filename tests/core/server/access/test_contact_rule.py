@@ -69,7 +69,7 @@ OTHER_WRITES = {
     "concerns only the user's own account": (
         "accept_invitation add_bot end_logins extend_login follow mark_thread mark_thread_unread "
         "remind save unschedule push_key reset_password subscribe_push terminal_token test_push upload "
-        "ficha lido avisos bloqueado conversa_silenciada sossego pausa"
+        "ficha lido avisos bloqueado conversa_silenciada canal_favorito conversa_favorita sossego pausa"
     ),
     "is public": "apelido",
     "moderates, without a text": (

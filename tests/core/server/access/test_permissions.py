@@ -344,6 +344,8 @@ TABLE = (
     setting("avisos", "nada", named(PEOPLE), which="geral"),
     setting("bloqueado", True, allow(ACCOUNTS), which="bystander"),
     setting("conversa_silenciada", True, named(PEOPLE), which="bystander"),
+    setting("canal_favorito", True, named(PEOPLE), which="geral"),
+    setting("conversa_favorita", True, named(PEOPLE), which="bystander"),
     setting("sossego", "22:00-07:00 UTC", named(PEOPLE)),
     setting("pausa", 3600, named(PEOPLE)),
     setting("apelido", "Outra Pessoa", named(PEOPLE - {"muted_everywhere"})),

@@ -30,6 +30,8 @@ type AccountSettings = {
   autores_bloqueados?: string[];
   ganchos_bloqueados?: [channel: string, name: string][];
   conversa_silenciada?: Record<string, true>;
+  canal_favorito?: Record<string, true>;
+  conversa_favorita?: Record<string, true>;
   /** Quiet hours, such as `22:00-07:00 America/Sao_Paulo`. */
   sossego?: string;
   /** The end of a pause of notifications, in seconds since the epoch. */

@@ -3,7 +3,7 @@
 
 import { formulaAround } from './formatting/formulas.js';
 import { blocks } from './formatting/markup.js';
-import { isTeam } from './names/teachers.js';
+import { isAmongColleagues } from './names/teachers.js';
 
 /**
  * @typedef {Pick<Replies.ThreadSummary, 'replies' | 'last' | 'answered'> & Partial<Replies.ThreadSummary>}
@@ -44,7 +44,7 @@ export function questionBlocks(text) {
  */
 export function stateOf({ post, answered, waiting_since: waitingSince }) {
   if (post.resolved) return 'resolved';
-  if (isTeam()) return 'open'; // among colleagues, nobody waits for the staff
+  if (isAmongColleagues(post.channel)) return 'open';
   if (waitingSince) return 'unanswered';
   return answered ? 'answered' : 'open';
 }
@@ -53,8 +53,8 @@ export function stateOf({ post, answered, waiting_since: waitingSince }) {
  * Returns the key of the label for a question's accepted answer. Old acceptances have no role.
  * @param {Post} question
  */
-export const acceptanceOf = ({ accepted_by: role }) =>
-  (!role || isTeam() ? 'acceptedAnswer' : role === 'staff' ? 'confirmedByStaff' : 'acceptedByAsker');
+export const acceptanceOf = ({ accepted_by: role, channel }) =>
+  (!role || isAmongColleagues(channel) ? 'acceptedAnswer' : role === 'staff' ? 'confirmedByStaff' : 'acceptedByAsker');
 
 const wroteAsStaff = (/** @type {Post} */ post) => Boolean(post.staff || post.administrator);
 

@@ -8,7 +8,7 @@ import { publicUrl } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
 import { splitMention } from '../../model/formatting/mention.js';
-import { hasClasses, isTeam } from '../../model/names/teachers.js';
+import { hasClasses, isAmongColleagues, isTeam } from '../../model/names/teachers.js';
 import { targetOf, withChanges } from '../../model/pending.js';
 import { rootOf } from '../../model/places.js';
 import { place, writtenAt } from '../../model/posts.js';
@@ -138,7 +138,7 @@ export class PostActions {
     const role = topic.moderates ? 'staff' : 'asker';
     const accept = (remove = false) => () => sender.change('accept', asked, { seq, remove }, { role });
     const isAccepted = asked.accepted === seq;
-    const confirms = role === 'staff' && !isTeam();
+    const confirms = role === 'staff' && !isAmongColleagues(asked.channel);
     return {
       accept: !confirms && !isAccepted && accept(),
       confirmAnswer: confirms && !(isAccepted && isConfirmed) && accept(),

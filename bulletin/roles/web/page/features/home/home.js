@@ -3,7 +3,6 @@
 
 import { element, find, icon } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
-import { isTeam } from '../../model/names/teachers.js';
 import { rootOf } from '../../model/places.js';
 import { keyOf } from '../../state/home/live-rows.js';
 import { itemForKey } from '../../widgets/arrows.js';
@@ -56,7 +55,7 @@ export class Home {
     this.board = state.store;
     this.sender = sender;
     const names = /** @type {const} */ (
-      ['announcements', 'waiting', 'questions', 'private', 'mine', 'mentions', 'kept', 'channels']);
+      ['announcements', 'waiting', 'private', 'mine', 'mentions', 'kept', 'channels']);
     this.sections = Object.fromEntries(names.map((name) => [name, new Section(name, say(name), this.#draw)]));
     const nodes = names.map((name) => this.sections[name].node);
     this.sections.mine.node.append(this.#unfold);
@@ -66,7 +65,7 @@ export class Home {
       part('reports-open').click();
     };
     this.#node.append(this.#notice, this.reports.node, this.#empty, element('div', { className: 'columns' },
-      ...[nodes.slice(0, 3), nodes.slice(3, 7), nodes.slice(7)].map((each) => element('div', {}, ...each))));
+      ...[nodes.slice(0, 2), nodes.slice(2, 6), nodes.slice(6)].map((each) => element('div', {}, ...each))));
     part('home-open').append(element('span', { className: 'hash' }, icon(HOUSE)),
       element('span', { className: 'label' }, say('home')), this.#badge);
     this.#node.onkeydown = (event) => this.#step(event);
@@ -218,19 +217,13 @@ export class Home {
     const { count, isCut } = spaces.countWaiting();
     const first = TWO_COLUMNS.matches ? 10 : 5;
     const shown = this.sections.waiting.show(rows, { first, total: isCut ? `${count}+` : count });
-    // Outside spaces, Home has no queue. It must not say that all is done.
-    const lacksQueue = (/** @type {string} */ channel) => !isTeam() && !spaces.hasQueue(channel)
-      && board.settings.fios_moderados?.includes(channel) && !board.archived.has(channel);
-    this.sections.questions.show(
-      this.#conversations((name) => (lacksQueue(name.slice(1)) ? board.unread.count(name) : 0)));
     return threads.slice(0, shown.length).map(({ post }) => post);
   }
 
-  /** Only a team's Home lists the unread channels. Any other must not claim that everything is read. */
   #drawChannels() {
     const { board, board: { unread } } = this;
     const names = [...unread.posts.keys()].filter((name) => isUnread(board, name));
-    const rows = (isTeam() ? names : [])
+    const rows = names
       .filter((name) => !this.#isAnnouncements(name) && unread.countPosts(name) > unread.forUser(name))
       .sort((a, b) => board.shown(a).localeCompare(board.shown(b)))
       .map((name) => conversationRow(board, name, unread.count(name), false));

@@ -66,7 +66,9 @@ const placeTitle = (board, { channel }) =>
  * @returns {Row}
  */
 export function postRow(board, { post, key = keyOf(post), root, count = 0, isCall = true }) {
-  const [place, time] = [placeTitle(board, post), ago(writtenAt(post))];
+  const isAnnouncement = board.announcements.has(post.channel ?? '');
+  const place = isAnnouncement ? placeTitle(board, post) : board.shown(`#${post.channel}`);
+  const time = ago(writtenAt(post));
   const standsOut = isCall || !board.foldsReplies(`#${post.channel}`);
   const message = post.responde ? splitMention(post.message, undefined, post)[1] : post.message;
   return {

@@ -6,7 +6,6 @@ export const say = sentenceTable({
   home: 'Home',
   announcements: 'New announcements',
   waiting: 'Waiting for an answer',
-  questions: 'Unread in threads',
   private: 'Private messages',
   mine: 'My questions',
   mentions: 'Mentions and replies',

@@ -59,7 +59,8 @@ export function purposeChoice(settings, changed, isSetup = false) {
   };
   const answers = /** @type {Purpose[]} */ (Object.keys(PROPOSALS)).map((value) => {
     const radio = { type: 'radio', name: 'purpose', value, required: true, checked: value === chosen };
-    return element('label', {}, element('input', { ...radio, onchange: () => choose(value) }), say(value));
+    return element('label', {}, element('input', { ...radio, onchange: () => choose(value) }),
+      element('span', {}, say(value), element('small', {}, say(`${value}Effect`))));
   });
   const legend = element('legend', {}, say('question'));
   if (chosen) choose(chosen);

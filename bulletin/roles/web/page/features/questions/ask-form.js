@@ -4,7 +4,7 @@
 import { Refused } from '../../api/ask.js';
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
-import { isTeam } from '../../model/names/teachers.js';
+import { isAmongColleagues } from '../../model/names/teachers.js';
 import { AUDIENCES, hasContent } from '../../state/writing/draft.js';
 import { reason } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
@@ -114,10 +114,11 @@ export class AskForm {
     if (title.value && !this.#hasRequestedSimilar) this.#loadSimilar().catch(console.warn);
     const staff = this.#staff(name);
     const isStaff = staff.includes(board.user) || Boolean(board.settings.administrador);
+    const asks = !isStaff && !isAmongColleagues(name.slice(1));
     const offers = {
       named: true,
       anonymous: board.proven && !isStaff && board.details.get(name.slice(1))?.allowsAnonymous,
-      staff: board.proven && !isStaff && !isTeam() && staff.length > 0,
+      staff: board.proven && asks && staff.length > 0,
     };
     // A choice that is no longer offered stays, and is refused. It must never fall back to the user's name.
     const offered = AUDIENCES.filter((each) => offers[each] || each === audience);
@@ -127,7 +128,6 @@ export class AskForm {
     this.#audience.hidden = offered.length < 2;
     this.#staffNote.textContent =
       audience === 'staff' ? say('staffHelp', { names: staff.map(displayName).join(', ') }) : '';
-    const asks = !isStaff && !isTeam();
     title.setAttribute('aria-label', (title.placeholder = say(asks ? 'title' : 'titleForStaff')));
     const label = say(asks ? 'ask' : 'post');
     if (this.#submit.textContent !== label) this.#submit.textContent = label;

@@ -3,7 +3,7 @@
 // It lets the staff return an answered question to the queue.
 
 import { element, find } from '../../basics/dom.js';
-import { isTeam } from '../../model/names/teachers.js';
+import { isAmongColleagues } from '../../model/names/teachers.js';
 import { isByMember, promptFor, stateOf } from '../../model/questions.js';
 import { say } from './sentences.js';
 
@@ -40,7 +40,7 @@ export class QuestionPrompt {
   show(thread, { items, atEnd }) {
     const { board } = this.sender;
     const channel = thread?.post.channel ?? '';
-    if (!thread || isTeam() || !isByMember(thread.post)) return this.hide();
+    if (!thread || isAmongColleagues(channel) || !isByMember(thread.post)) return this.hide();
     const { post } = thread;
     // Otherwise the staff would miss a follow-up, and the asker would judge an answer that isn't shown.
     const gap = board.isOffline && thread.last > (items.at(-1)?.seq ?? 0) && 'lacksReplies';

@@ -8,6 +8,9 @@ import { choose, fold } from '../../basics/text.js';
  * @typedef {{key: string, channels: string[]}} SpaceGroup
  */
 
+/** A space with more channels lists them below its row, since their tabs would not fit a laptop's screen. */
+export const TABS_MAX = 6;
+
 /**
  * Returns a space's channels in the order announcements, threads, discussions, and then by title.
  * @param {Store} board
@@ -46,8 +49,9 @@ export const tabsOf = (board, space, current) => inSpaceOrder(
  * @param {string | null} filter Its words may come in any order, as in "7b chat". Null matches nothing.
  * @param {string | undefined} current The open conversation.
  * @param {number} limit For each list, so that archived channels never displace active ones.
+ * @param {string[]} starred These are listed elsewhere, though a space keeps all its channels.
  */
-export function groupChannels(board, filter, current, limit) {
+export function groupChannels(board, filter, current, limit, starred = []) {
   const words = fold(filter ?? '').split(/\s+/);
   const title = (/** @type {string} */ channel) => board.shown(`#${channel}`);
   const matches = (/** @type {string} */ channel) =>
@@ -58,6 +62,7 @@ export function groupChannels(board, filter, current, limit) {
   const bySpace = new Map([['', []]]);
   for (const channel of found) {
     const key = filter ? '' : rowOf(board, channel);
+    if (!key && starred.includes(`#${channel}`)) continue;
     if (!bySpace.has(key)) bySpace.set(key, []);
     bySpace.get(key)?.push(channel);
   }

@@ -4,7 +4,6 @@
 import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
-import { isTeam } from '../../model/names/teachers.js';
 import { parsePlace } from '../../model/places.js';
 import { placesWithDrafts } from '../../state/writing/draft-storage.js';
 import { say } from './sentences.js';
@@ -20,7 +19,7 @@ export const withDrafts = ({ user }) => placesWithDrafts(user).map((place) => pa
 const groupsOf = (board) => [...board.groups.keys()].filter((channel) => board.channels.get(channel) || withDrafts(board).includes(`#${channel}`)).map((channel) => `#${channel}`);
 
 /** @type {(board: Store) => string[]} While the user is alone, the list has the hint to invite people. */
-const notesOf = (board) => (isTeam() && !board.isAlone ? [`@${board.user}`] : []);
+export const notesOf = (board) => (board.isAlone ? [] : [`@${board.user}`]);
 
 /**
  * Returns the latest conversations, those with unread posts or a draft, and the open one. The latest comes first.
@@ -42,8 +41,7 @@ export function recentConversations(board, current = '') {
     .sort((a, b) => (latest.get(b)?.clock ?? 0) - (latest.get(a)?.clock ?? 0))
     .filter(
       (name, index) => index < RECENT || name === current || unread.count(name) || drafted.includes(name),
-    )
-    .concat(notesOf(board));
+    );
 }
 
 /**

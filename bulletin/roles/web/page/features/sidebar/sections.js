@@ -26,9 +26,10 @@ export class ChannelSections {
    * @param {(list: Element | null, channels: string[]) => void} fill
    * @param {() => void} redraw
    * @param {import('./space-rows.js').Waiting} waiting
+   * @param {(list: Element, channels: string[]) => void} fillSpace Like `fill`, without the space's name.
    */
-  constructor(board, fill, redraw, waiting) {
-    this.waiting = waiting;
+  constructor(board, fill, redraw, waiting, fillSpace) {
+    this.rows = { waiting, fill: fillSpace };
     this.board = board;
     this.fill = fill;
     this.redraw = redraw;
@@ -46,7 +47,7 @@ export class ChannelSections {
     const { board, fill } = this;
     this.#current = current ?? '';
     this.#isFiltered = isFiltered;
-    showSpaceRows(find('spaces'), active.spaces, board, this.#current, this.waiting);
+    showSpaceRows(find('spaces'), active.spaces, board, this.#current, this.rows);
     fill(find('channels'), active.channels.filter((channel) => !board.isMuted(channel)));
 
     const muted = active.channels.filter(board.isMuted);
@@ -60,7 +61,7 @@ export class ChannelSections {
     const isVisible = this.#fold(this.#archive, say('archive', { count }), all);
     find('archive')?.toggleAttribute('hidden', !count);
     const spaces = archived.spaces.filter(({ channels }) => channels.some(isVisible));
-    showSpaceRows(find('archived-spaces'), spaces, board, this.#current, this.waiting);
+    showSpaceRows(find('archived-spaces'), spaces, board, this.#current, this.rows);
     fill(find('archived-channels'), archived.channels.filter(isVisible));
   }
 

@@ -16,13 +16,14 @@ import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
 import { offerAllRead } from './all-read.js';
 import { groupChannels, tabsOf } from './channel-groups.js';
-import { findConversations, recentConversations, withDrafts } from './conversations.js';
+import { findConversations, notesOf, recentConversations, withDrafts } from './conversations.js';
 import { newDetails, showDetails } from './last-line.js';
 import { bestMatch, parseFilter } from './match.js';
 import { ChannelSections } from './sections.js';
 import { say as sayOfSidebar } from './sentences.js';
 import { showSign } from './sign.js';
 import { SpaceTabs } from './space-tabs.js';
+import { offerStar, starredNames } from './stars.js';
 import { unreadCue } from './unread-cue.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
@@ -35,7 +36,9 @@ export class Sidebar {
     Object.assign(this, { board, account, current, ready });
     this.peopleSearch = new PeopleSearch(board, FOUND_PEOPLE, () => this.show(), true);
     this.narrow = matchMedia('(max-width: 48rem)');
-    this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
+    this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'),
+      (names) => this.#list(find('docked'), '', names));
+    this.showStar = offerStar(board);
     this.showAllRead = offerAllRead(board, find('all-read'), sender);
     const filter = find('filter');
     filter.oninput = () => this.show();
@@ -59,8 +62,9 @@ export class Sidebar {
       this.chosen();
     };
     const fill = (list, names) => this.#list(list, '#', names);
-    this.sections = new ChannelSections(board, fill, () => this.show(), waiting);
-    this.tabs = new SpaceTabs(board, (list, names) => this.#list(list, '#', names, board.title), showFiles);
+    const fillTabs = (list, names) => this.#list(list, '#', names, board.title);
+    this.sections = new ChannelSections(board, fill, () => this.show(), waiting, fillTabs);
+    this.tabs = new SpaceTabs(board, fillTabs, showFiles, () => this.drawer(true));
     this.dot = element('span', { className: 'dot', role: 'img', 'aria-label': sayOfInbox('isUnread'), hidden: true });
     find('menu').append(this.dot);
     find('menu').onclick = () => this.drawer(true);
@@ -93,7 +97,7 @@ export class Sidebar {
   }
 
   #openBestMatch() {
-    const items = [...find('side').querySelectorAll('li[data-key]')];
+    const items = [...find('lists').querySelectorAll('li[data-key]')];
     // A group's title repeats its members' names, but comes after them in the list.
     const namesOf = (item) => [item.dataset.key.slice(1), item.querySelector('bdi').textContent];
     const typed = find('filter').value;
@@ -118,8 +122,8 @@ export class Sidebar {
 
   /** The names in the order of the screen. A space's row stands for all its tabs. */
   names() {
-    return [...find('side').querySelectorAll('li')].flatMap(({ dataset: { key }, classList }) =>
-      classList.contains('space') ? tabsOf(this.board, key).map((channel) => `#${channel}`) : key);
+    return [...new Set([...find('lists').querySelectorAll('li')].flatMap(({ dataset: { key }, classList }) =>
+      classList.contains('space') ? tabsOf(this.board, key).map((channel) => `#${channel}`) : key))];
   }
 
   show() {
@@ -129,7 +133,8 @@ export class Sidebar {
     patch(find('leave'), { textContent: say(this.account.proven ? 'logOutHere' : 'leave') });
     const { sign, text } = parseFilter(filter);
     this.peopleSearch.update(filter && sign !== '#' ? text : null);
-    const channels = groupChannels(board, sign === '@' ? null : text, this.current(), MOST);
+    const starred = filter ? [] : starredNames(board);
+    const channels = groupChannels(board, sign === '@' ? null : text, this.current(), MOST, starred);
     const { gap, isFiltered, found } = this.peopleSearch;
     const reachable = isFiltered && gap !== 'noSearch' ? found : undefined; // offline, nobody can tell
     const people = filter && sign !== '#'
@@ -138,7 +143,12 @@ export class Sidebar {
 
     this.tabs.show(this.current()); // first, because it remembers the tab to which the space's row leads
     this.sections.show(channels, this.current(), Boolean(filter));
-    this.#list(find('people'), '', people.names);
+    this.#list(find('starred'), '', starred);
+    patch(find('starred').parentElement, { hidden: !starred.length });
+    this.showStar(this.current());
+    const unstarred = (names) => names.filter((name) => !starred.includes(name));
+    this.#list(find('people'), '', unstarred(people.names));
+    this.#list(find('notes'), '', filter ? [] : unstarred(notesOf(board)));
     const isLarge = board.directory.isLive && !board.directory.isComplete;
     const alone = !isLarge && !board.others().length && !people.names.length;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);

@@ -1,11 +1,12 @@
 // @ts-check
-// Draws one sidebar row for each space.
+// Draws one sidebar row for each space. The open space has its channels below, if they are too many for tabs.
 
 import { address } from '../../basics/address.js';
 import { arrange, element, patch } from '../../basics/dom.js';
 import { hue } from '../../basics/text.js';
 import { initials } from '../../model/names/initials.js';
 import { newCount, showCount } from '../../widgets/count.js';
+import { TABS_MAX } from './channel-groups.js';
 import { withDrafts } from './conversations.js';
 import { newDraftMark } from './last-line.js';
 import { say } from './sentences.js';
@@ -24,16 +25,16 @@ const newRow = () => element('li', { className: 'space' }, element('a', {},
   element('span', { className: 'label' }, element('bdi'), element('small')),
   element('span', { className: 'spoken' }, say('hasUnread')),
   newDraftMark(),
-  newCount('calls')));
+  newCount('calls')), element('ul'));
 
 /**
  * @param {Element | null} list
  * @param {SpaceGroup[]} spaces
  * @param {import('../../state/store.js').Store} board
  * @param {string} current The open conversation.
- * @param {Waiting} waiting
+ * @param {{waiting: Waiting, fill: (list: Element, channels: string[]) => void}} hooks
  */
-export function showSpaceRows(list, spaces, board, current, waiting) {
+export function showSpaceRows(list, spaces, board, current, { waiting, fill }) {
   const drafted = withDrafts(board).filter((name) => name !== current);
   /** @type {(row: HTMLElement, space: SpaceGroup) => void} */
   const update = (row, { key, channels }) => {
@@ -43,7 +44,9 @@ export function showSpaceRows(list, spaces, board, current, waiting) {
     const tabs = channels.map((channel) => `#${channel}`);
     const target = tabToOpen(board, tabs);
     if (link.dataset.opens !== target) link.setAttribute('href', address(target));
-    patch(link, { 'data-opens': target, 'aria-current': tabs.includes(current) || null });
+    const [isOpen, isLong] = [tabs.includes(current), channels.length > TABS_MAX];
+    patch(link, { 'data-opens': target, 'aria-current': (isOpen && !isLong) || null });
+    fill(/** @type {Element} */ (row.lastElementChild), isOpen && isLong ? channels : []);
 
     const name = board.spaceTitle(key);
     if (title.textContent !== name) {

@@ -6,7 +6,7 @@ import { opensElsewhere, replacePlace } from '../../basics/navigation.js';
 import { GROUP_ICON } from '../../model/names/group-title.js';
 import { itemForKey } from '../../widgets/arrows.js';
 import { openSpace, say as sayOfSpaces } from '../../widgets/space-buttons.js';
-import { tabsOf } from './channel-groups.js';
+import { TABS_MAX, tabsOf } from './channel-groups.js';
 import { say } from './sentences.js';
 import { rememberTab } from './space-summary.js';
 
@@ -16,9 +16,10 @@ const dialogButton = (id, ...children) =>
 
 export class SpaceTabs {
   #list = element('ul');
+  #all = element('button', { type: 'button', id: 'space-channels', className: 'plain', 'aria-controls': 'side' });
   #files = dialogButton('space-files', say('files'));
   #about = dialogButton('space-about', icon(GROUP_ICON), element('span', {}, say('members')));
-  #bar = element('nav', { id: 'space-tabs', hidden: true }, this.#list, this.#files, this.#about);
+  #bar = element('nav', { id: 'space-tabs', hidden: true }, this.#list, this.#all, this.#files, this.#about);
   /** The open tab's conversation, or '' outside a space. */
   #current = '';
 
@@ -26,8 +27,10 @@ export class SpaceTabs {
    * @param {import('../../state/store.js').Store} board
    * @param {(list: Element, channels: string[]) => void} fill Draws the channels' links.
    * @param {(space: string) => void} showFiles
+   * @param {() => void} openSidebar
    */
-  constructor(board, fill, showFiles) {
+  constructor(board, fill, showFiles, openSidebar) {
+    this.#all.onclick = openSidebar;
     this.board = board;
     this.fill = fill;
     this.#list.onclick = (/** @type {MouseEvent} */ event) => {
@@ -48,7 +51,10 @@ export class SpaceTabs {
     const { board } = this;
     const [space, before] = [board.spaceOf(current), this.#current];
     this.#current = space && current;
-    this.fill(this.#list, space ? tabsOf(board, space, current) : []);
+    const tabs = space ? tabsOf(board, space, current) : [];
+    const isLong = space && tabsOf(board, space).length > TABS_MAX; // the sidebar lists them
+    this.fill(this.#list, isLong ? [current.slice(1)] : tabs);
+    patch(this.#all, { hidden: !isLong, textContent: say('allChannels', { count: tabs.length }) });
     const name = board.spaceTitle(space);
     patch(this.#bar, { hidden: !space, 'aria-label': say('tabs', { name }) });
     patch(this.#about, { title: sayOfSpaces('about', { name }) });
@@ -66,7 +72,7 @@ export class SpaceTabs {
   /** @param {KeyboardEvent} event */
   #moveFocus(event) {
     if (event.altKey || event.metaKey) return; // the browser's Back and Forward
-    const items = [...this.#bar.querySelectorAll('a, button')];
+    const items = [...this.#bar.querySelectorAll('a, button')].filter((each) => each.getClientRects().length);
     const next = itemForKey(event.key, items, items.indexOf(event.target), 'horizontal');
     if (!next) return;
     next.focus();

@@ -3,13 +3,16 @@
 
 import { bisect } from '../../basics/bisect.js';
 
+const DOCKED_MAX = 3;
+
 /**
  * Returns a function that updates the two buttons, which must be called after the list has changed.
  * @param {HTMLElement} list
  * @param {HTMLElement} above
  * @param {HTMLElement} below
+ * @param {(names: string[]) => void} dock Shows private conversations over the list's lower edge.
  */
-export function unreadCue(list, above, below) {
+export function unreadCue(list, above, below, dock) {
   /**
    * @param {HTMLElement} button
    * @param {Element | undefined} badge
@@ -25,7 +28,10 @@ export function unreadCue(list, above, below) {
     const { top, bottom } = list.getBoundingClientRect();
     const badges = [...list.querySelectorAll('.calls:not([hidden])')];
     point(above, badges[bisect(badges, (badge) => badge.getBoundingClientRect().bottom >= top) - 1]);
-    point(below, badges[bisect(badges, (badge) => badge.getBoundingClientRect().top > bottom)]);
+    const hidden = badges.slice(bisect(badges, (badge) => badge.getBoundingClientRect().top > bottom));
+    const docked = hidden.filter((badge) => badge.closest('#people, #starred')).slice(0, DOCKED_MAX);
+    dock(docked.map((badge) => badge.closest('li')?.dataset.key ?? ''));
+    point(below, hidden.find((badge) => !docked.includes(badge)));
   };
   list.addEventListener('scroll', update, { passive: true });
   new ResizeObserver(update).observe(list);

@@ -5,7 +5,7 @@ import { address } from '../../basics/address.js';
 import { arrange, element, find, icon, patch } from '../../basics/dom.js';
 import { session } from '../../basics/storage.js';
 import { ANONYMOUS_USER } from '../../model/names/anonymous.js';
-import { isTeam } from '../../model/names/teachers.js';
+import { isAmongColleagues } from '../../model/names/teachers.js';
 import { LIST } from '../../model/places.js';
 import { isUnconfirmed } from '../../model/questions.js';
 import { keyOf } from '../../state/home/live-rows.js';
@@ -166,9 +166,9 @@ export class ThreadPane {
     const { board, queue } = this;
     const channel = this.list?.channel ?? '';
     const moderates = board.settings.administrador || board.settings.fios_moderados?.includes(channel);
-    queue.show(moderates && !isTeam() ? channel : '', current);
+    queue.show(moderates && !isAmongColleagues(channel) ? channel : '', current);
     // Outside spaces, incidents are often begun by bots or owners. Those never wait, so the open threads are offered.
-    const offered = board.spaces.has(channel) && !isTeam()
+    const offered = board.spaces.has(channel)
       ? ['unanswered', 'all', queue.list ? 'unconfirmed' : 'mine']
       : ['open', 'all', queue.list ? 'unanswered' : 'mine'];
     this.#filters.forEach((button, index) => (button.hidden = !offered.includes(VIEWS[index])));

@@ -4,7 +4,7 @@
 import { sentenceTable } from '../../basics/sentence-table.js';
 
 /** @import { Sentence, Values } from '../../basics/sentence-table.js' */
-/** @typedef {{settings: AccountSettings, profiles: Map<string, Profile>}} Source */
+/** @typedef {{settings: AccountSettings, profiles: Map<string, Profile>, spaces: Map<string, string>}} Source */
 
 /** @type {Source | undefined} */
 let board;
@@ -18,6 +18,9 @@ export const hasTeachers = (purpose = board?.settings.finalidade) =>
   purpose === 'escola' || purpose === 'universidade';
 
 export const isTeam = () => board?.settings.finalidade === 'equipe';
+
+/** Whether a channel's threads are plain discussions. In a space, they are questions that wait for its staff. */
+export const isAmongColleagues = (channel = '') => isTeam() && !board?.spaces.has(channel);
 
 /** Whether spaces are classes, which need a teacher. A contact rule makes them so, whatever the purpose. */
 export const hasClasses = () => hasTeachers() || (board?.settings.contato ?? 'todos') !== 'todos';

@@ -2,7 +2,6 @@
 // The unread announcements, and the waiting questions and own questions of all the user's spaces.
 
 import { write } from '../../api/ask.js';
-import { isTeam } from '../../model/names/teachers.js';
 import { leavesQueue } from '../../model/pending.js';
 import { writtenAt } from '../../model/posts.js';
 import { countReply, firstSummary } from '../../model/questions.js';
@@ -60,7 +59,7 @@ export class Spaces {
   }
 
   /** Whether Home has a channel's queue. */
-  hasQueue = (channel = '') => !isTeam() && Boolean(this.channels.get(channel)?.staff)
+  hasQueue = (channel = '') => Boolean(this.channels.get(channel)?.staff)
     && Boolean(this.store.settings.fios_moderados?.includes(channel)) && !this.store.archived.has(channel);
 
   /** The questions that wait for this user, the longest wait first. Offline, unsent answers count too. */
@@ -95,7 +94,7 @@ export class Spaces {
   /** The user's questions: unresolved ones first, then the newest. */
   get mine() {
     const isResolved = (/** @type {Row} */ { post }) => Number(Boolean(post.resolved));
-    return (isTeam() ? [] : this.#active)
+    return this.#active
       .filter(({ post }) => this.channels.get(post.channel)?.staff === false && this.store.isOwn(post))
       .sort((a, b) => isResolved(a) - isResolved(b) || b.post.clock - a.post.clock);
   }
