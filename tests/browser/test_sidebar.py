@@ -56,7 +56,7 @@ class SidebarTests(BrowserCase):
         wait_for_texts(laptop, "#docked bdi", ["caio"])
         self.check_screen(laptop, "starred")
         laptop.run("document.getElementById('lists').scrollTop = 1e6")
-        laptop.wait_until_gone("#docked li")
+        laptop.wait_until_gone("#docked [href='#@caio']")
         self.assertTrue(laptop.run(IS_IN_SIGHT, laptop.find("#people a")))
 
         laptop.find("#star").click()

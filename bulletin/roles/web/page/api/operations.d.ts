@@ -1936,6 +1936,8 @@ interface SettingValues {
   avisos: 'tudo' | 'mencoes' | 'nada';
   bloqueado: boolean;
   conversa_silenciada: boolean;
+  canal_favorito: boolean;
+  conversa_favorita: boolean;
   sossego: string;
   pausa: number;
   seguindo: unknown;
@@ -2013,6 +2015,8 @@ type SettingName =
   | 'ficha'
   | 'apelido'
   | 'lido'
+  | 'canal_favorito'
+  | 'conversa_favorita'
   | 'avisos'
   | 'limite_ritmo'
   | 'sem_limite'

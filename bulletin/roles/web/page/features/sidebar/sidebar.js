@@ -162,8 +162,9 @@ export class Sidebar {
 
     const here = this.current();
     const open = this.narrow.matches ? null : find('side').querySelector('[aria-current]'); // a drawer does it when it opens
-    if (open && here !== this.inSight) {
-      this.inSight = here; // once: the person may scroll away from it
+    const place = `${here} ${starred.includes(here)}`;
+    if (open && place !== this.inSight) {
+      this.inSight = place; // once: the person may scroll away from it
       open.scrollIntoView({ block: 'nearest' });
     }
     // A list of threads doesn't show the replies that are for the user.

@@ -27,11 +27,12 @@ export function unreadCue(list, above, below, dock) {
   const update = () => {
     const { top, bottom } = list.getBoundingClientRect();
     const badges = [...list.querySelectorAll('.calls:not([hidden])')];
-    point(above, badges[bisect(badges, (badge) => badge.getBoundingClientRect().bottom >= top) - 1]);
-    const hidden = badges.slice(bisect(badges, (badge) => badge.getBoundingClientRect().top > bottom));
-    const docked = hidden.filter((badge) => badge.closest('#people, #starred')).slice(0, DOCKED_MAX);
+    const higher = badges.slice(0, bisect(badges, (badge) => badge.getBoundingClientRect().bottom >= top));
+    const lower = badges.slice(bisect(badges, (badge) => badge.getBoundingClientRect().top > bottom));
+    const docked = [...higher, ...lower].filter((badge) => badge.closest('#people, #starred')).slice(0, DOCKED_MAX);
     dock(docked.map((badge) => badge.closest('li')?.dataset.key ?? ''));
-    point(below, hidden.find((badge) => !docked.includes(badge)));
+    point(above, higher.reverse().find((badge) => !docked.includes(badge)));
+    point(below, lower.find((badge) => !docked.includes(badge)));
   };
   list.addEventListener('scroll', update, { passive: true });
   new ResizeObserver(update).observe(list);
