@@ -23,8 +23,8 @@ if TYPE_CHECKING:
 @command(
     "webhook",
     N_(
-        "Creates an incoming webhook and prints its URL. It accepts messages in Slack's format, as sent "
-        "by Alertmanager, Grafana and Jenkins, and can only post to this channel."
+        "Creates a webhook that posts to this channel, and prints its URL. It accepts GitHub's, GitLab's, "
+        "Gitea's and Forgejo's events, and Slack's format."
     ),
     CHANNEL,
     options=(

@@ -189,7 +189,11 @@ class RootResource(Resource):
                 READ_METHODS + WRITE_METHODS, partial(handle_unsubscribe, link), skip_origin_check=True
             ),
             "/hooks/": Route(
-                WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True, kind="webhook"
+                WRITE_METHODS,
+                partial(handle_webhook, link),
+                skip_origin_check=True,
+                streams_body=True,
+                kind="webhook",
             ),
         }
         """Routes that match every path with the given prefix."""

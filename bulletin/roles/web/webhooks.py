@@ -1,30 +1,35 @@
-"""Incoming webhooks in Slack's format: ``POST /hooks/CHANNEL/NAME/TOKEN``.
+"""Incoming webhooks: ``POST /hooks/CHANNEL/NAME/TOKEN``.
 
-Alertmanager, Grafana, Uptime Kuma, Gitea and Jenkins all send variants of this format. They treat a post as
+Alertmanager, Grafana, Uptime Kuma, Gitea and Jenkins all send variants of Slack's format. They treat a post as
 delivered only if the response body is ``ok``, some recognize Slack's error strings, and they retry only after
-a 5xx status.
+a 5xx status. GitHub, GitLab, Gitea and Forgejo send their own formats, and name the event in a header.
 """
 
 from collections.abc import Iterator
+from functools import partial
 from hashlib import sha256
 from math import ceil
-from typing import Final
-from urllib.parse import unquote
+from typing import Final, NamedTuple
+from urllib.parse import parse_qs, unquote
 
 from twisted.internet.threads import deferToThread
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board.text.validation import is_blank
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
+from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX, MIB, REQUEST_BYTES_MAX
 from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
 from bulletin.core.utf8 import decode_prefix
+from bulletin.i18n import Language
 from bulletin.roles.web.errors import HttpResponse, header
+from bulletin.roles.web.forges import github, gitlab
+from bulletin.roles.web.forges.activity import post_text
+from bulletin.roles.web.forges.fields import Fields
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.slack.message import webhook_text
-from bulletin.roles.web.slack.payload import parse_payload
+from bulletin.roles.web.slack.payload import ITEMS_MAX, parse_payload
 
 _SLACK_ERRORS: Final = {
     Code.NO_SUCH_CHANNEL: (404, "channel_not_found"),
@@ -41,13 +46,46 @@ _VERSION_MISMATCH_CODES: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
 They are treated as temporary errors, because versions differ during an upgrade.
 """
 
-_INLINE_BYTES_MAX: Final = 16 * KIB
+_INLINE_BYTES_MAX: Final = 4 * KIB
 """Bodies above this size are converted in a thread, so that they do not block the reactor.
 
-A megabyte takes up to two seconds, so their key is checked first.
+A megabyte takes seconds, so their key is checked first.
 """
 
+DELIVERY_BYTES_MAX: Final = 4 * MIB
+_DELIVERY_ITEMS_MAX: Final = 400_000
+"""A forge may send more than others, since GitHub lists up to 2,048 commits of a push, with their files."""
+
+_MESSAGE_FIELDS: Final = frozenset({"text", "blocks", "attachments", "content", "body", "title"})
+"""A body with one of these is in a chat's format, which Gitea sends with the same headers as its own."""
+
 _FENCE: Final = "```"
+
+
+class _Sender(NamedTuple):
+    """What a request's head says about its body.
+
+    :param event: a forge's name for what has happened, or empty.
+    :param delivery: the request's id, or empty.
+    """
+
+    content_type: str
+    language: Language
+    event: str
+    is_gitlab: bool
+    is_gitea: bool
+    delivery: str
+
+
+class _Message(NamedTuple):
+    """A converted request.
+
+    :param text: None for an event that is not worth a post.
+    :param key: if not empty, only the first message with this key is posted.
+    """
+
+    text: str | None
+    key: str = ""
 
 
 async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
@@ -59,44 +97,77 @@ async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> Ht
         parts[:-2] = ["/".join(parts[:-2])]  # nginx decodes the slashes in a channel's name
     if len(parts) != 3:  # the URL was not copied correctly
         return _text_response(404, "no_service")
-    channel, name, token = parts
-    if not token.startswith(TOKEN_PREFIX):
+    if not parts[2].startswith(TOKEN_PREFIX):
         return _text_response(*_SLACK_ERRORS[Code.NOT_AUTHORIZED])
     try:
-        text = await _convert(
-            link, CheckWebhook(ReadLevel.LOCAL, channel, token), request.content.read(), request.content_type
-        )
+        return await _deliver(link, request, *parts)
     except Refusal as refusal:
         return _slack_error_response(refusal)
-    if is_blank(text):
-        return _text_response(400, "no_text")
-    # A retry with the same delivery id is idempotent.
-    delivery = header(request, "x-github-delivery") or header(request, "x-gitea-delivery")
-    try:
-        for number, post in enumerate(split_into_posts(text)):
-            # Request ids are scoped to the name, which several webhooks may share, so include the token.
-            id_ = sha256(f"{token} {channel} {delivery} {number}".encode()).hexdigest() if delivery else None
-            await link.ask(PublishByWebhook(name, channel, post), Posted, id=id_, token=token)
     except Refused as error:
         return _slack_error_response(error.refusal)
     except NoAnswer:
         return _slack_error_response(Refusal(Code.TIMED_OUT))
+
+
+async def _deliver(
+    link: BoardConnection, request: StreamingRequest, channel: str, name: str, token: str
+) -> HttpResponse:
+    sender, length = _sender(request), request.body.length
+    limit = DELIVERY_BYTES_MAX if sender.event else REQUEST_BYTES_MAX
+    if (length or 0) > limit:
+        raise Refusal(Code.TOO_LARGE)
+    check = CheckWebhook(ReadLevel.LINEARIZABLE, channel, token)
+    if is_large := length is None or length > _INLINE_BYTES_MAX:
+        await link.ask(check, Noted)
+    body = await request.body.read_all(limit)
+    convert = partial(_convert, sender, body)
+    text, key = await deferToThread(convert) if is_large else convert()
+    if text is None:
+        if not is_large:
+            await link.ask(check, Noted)  # A wrong or revoked URL must not look as if it worked.
+        return _text_response(200, "ignored")
+    if is_blank(text):
+        return _text_response(400, "no_text")
+    for number, post in enumerate(split_into_posts(text)):
+        # Request ids are scoped to the name, which several webhooks may share, so include the token.
+        id_ = sha256(f"{token} {channel} {key} {number}".encode()).hexdigest() if key else None
+        try:
+            await link.ask(PublishByWebhook(name, channel, post), Posted, id=id_, token=token)
+        except Refused as error:
+            if error.refusal.code is not Code.ID_REUSED or not sender.event:
+                raise
+            return _text_response(200, "ignored")  # The first message with this key had other words.
     return _text_response(200, "ok")
 
 
-async def _convert(link: BoardConnection, check: CheckWebhook, body: bytes, content_type: str) -> str:
-    def convert() -> str:
-        return webhook_text(parse_payload(body, content_type))
+def _sender(request: StreamingRequest) -> _Sender:
+    def first(*names: str) -> str:
+        return next(filter(None, (header(request, name) for name in names)), "")
 
-    if len(body) <= _INLINE_BYTES_MAX:
-        return convert()
-    try:
-        await link.ask(check, Noted)
-    except NoAnswer:
-        raise Refusal(Code.TIMED_OUT) from None
-    except Refused as error:
-        raise error.refusal from None
-    return str(await deferToThread(convert))
+    gitlab_event, gitea_event = first("x-gitlab-event"), first("x-forgejo-event", "x-gitea-event")
+    return _Sender(
+        request.content_type,
+        Language.choose(parse_qs(request.uri.decode("latin-1").partition("?")[2]).get("lang", ())),
+        event=gitlab_event or gitea_event or first("x-github-event"),
+        is_gitlab=bool(gitlab_event),
+        is_gitea=bool(gitea_event),
+        delivery=first("idempotency-key") if gitlab_event else first("x-github-delivery", "x-gitea-delivery"),
+    )
+
+
+def _convert(sender: _Sender, body: bytes) -> _Message:
+    payload = parse_payload(body, sender.content_type, _DELIVERY_ITEMS_MAX if sender.event else ITEMS_MAX)
+    if not sender.event or _MESSAGE_FIELDS & payload.keys():
+        if len(body) > REQUEST_BYTES_MAX:
+            raise Refusal(Code.TOO_LARGE)
+        return _Message(webhook_text(payload), sender.delivery)
+    forge, delivery = gitlab if sender.is_gitlab else github, Fields(payload)
+    origin, activity = forge.origin(delivery), forge.activity(sender.event, delivery)
+    if activity is None or not origin.repository:
+        return _Message(None)
+    # Gitea and Forgejo give a redelivery a new id, and an older GitLab sends none. The body stays the same.
+    key = activity.key or ("" if sender.is_gitea else sender.delivery) or sha256(body).hexdigest()
+    return _Message(post_text(origin, activity, sender.language), key)
 
 
 def split_into_posts(text: str) -> Iterator[str]:

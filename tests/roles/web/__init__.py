@@ -7,6 +7,6 @@ The modules ``test_*``, by subject::
     access           authentication, cookies, board_check
     event streams    events, feed, bot_streams
     attachments      chunks, downloads, file_cache
-    webhooks         webhooks, slack
+    webhooks         webhooks, slack, forges
     other pages      unsubscribe_and_reload
 """

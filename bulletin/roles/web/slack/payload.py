@@ -6,7 +6,6 @@ from urllib.parse import unquote_to_bytes
 
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.roles.web.charsets import request_encoding
 from bulletin.runtime.text_input import HTTP_POSTS
 
@@ -23,8 +22,8 @@ _FORM_FIELD: Final = re.compile(rb"(?:^|&)payload=([^&]*)")
 _PART_NAME: Final = re.compile(rb';[ \t]*name=(?:"payload"|payload(?![^;\s]))', re.IGNORECASE)
 
 
-def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
-    """Parse a request body into a Slack message.
+def parse_payload(body: bytes, content_type: str = "", items_max: int = ITEMS_MAX) -> dict[str, Any]:
+    """Parse a request body into a Slack message or a forge's delivery.
 
     :param content_type: only its charset is used, since many senders declare the wrong media type.
     :raises Refusal: the body is not a message.
@@ -37,10 +36,8 @@ def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
         if field is None:
             raise Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE)
         text = _decode(unquote_to_bytes(field[1].replace(b"+", b" ")), content_type)
-    # One byte of a code page takes up to three bytes in UTF-8.
-    message = unpack_json(
-        text.encode(), bytes_max=3 * REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
-    )
+    data = text.encode()  # The caller has limited the body's size.
+    message = unpack_json(data, bytes_max=len(data), nesting_max=NESTING_MAX, items_max=items_max)
     if not isinstance(message, dict):
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
     return message

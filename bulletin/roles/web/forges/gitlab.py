@@ -1,0 +1,75 @@
+"""Reads GitLab's deliveries."""
+
+from typing import Final
+from urllib.parse import quote
+
+from bulletin.roles.web.forges.activity import Action, Activity, Origin, Thing, push
+from bulletin.roles.web.forges.fields import Fields
+
+_CHANGES: Final = {
+    "open": Action.OPENED,
+    "reopen": Action.REOPENED,
+    "close": Action.CLOSED,
+    "merge": Action.MERGED,
+    "approval": Action.APPROVED,
+    "approved": Action.APPROVED,  # the last approval that was required
+}
+_TOPICS: Final = {"merge_request": Thing.MERGE_REQUEST, "issue": Thing.ISSUE, "commit": Thing.COMMIT}
+"""What a posted comment may be about. A snippet is missing, because it may be private in a public project."""
+
+_SECRET_FLAGS: Final = ("object_attributes.confidential", "object_attributes.internal", "issue.confidential")
+_PUBLIC: Final = 20
+
+
+def origin(delivery: Fields) -> Origin:
+    return Origin(
+        delivery.text("project.path_with_namespace", "project.name"),
+        delivery.text("user.username", "user_username", "user.name", "user_name"),
+        is_public=delivery.count("project.visibility_level") == _PUBLIC,
+    )
+
+
+def activity(event: str, delivery: Fields) -> Activity | None:
+    """Return what a delivery reports, or None if that is not worth a post, or is confidential."""
+    if delivery.text("event_type").startswith("confidential") or any(
+        delivery[each] for each in _SECRET_FLAGS
+    ):
+        return None
+    subject = delivery["object_attributes"]
+    match event, subject.text("action"):
+        case "Push Hook" | "Tag Push Hook", _:
+            return push(delivery, delivery.count("total_commits_count"), _push_url(delivery))
+        case "Merge Request Hook" | "Issue Hook", action if action in _CHANGES:
+            thing = Thing.ISSUE if event == "Issue Hook" else Thing.MERGE_REQUEST
+            return Activity(_CHANGES[action], thing, *map(subject.text, ("url", "iid", "title")))
+        case "Note Hook", "create" | "" if not subject["system"]:
+            return _comment(delivery, subject)
+        case "Release Hook", _ if delivery.text("action") == "create":
+            title = delivery.text("name", "tag")  # GitLab doesn't say who published it.
+            return Activity(Action.RELEASED, Thing.RELEASE, delivery.text("url"), title=title)
+        case "Pipeline Hook", _ if subject.text("status") == "failed":
+            id_ = subject.text("id")
+            url = subject.text("url") or f"{delivery.text('project.web_url')}/-/pipelines/{id_}"
+            return Activity(
+                Action.FAILED, Thing.RUN, url, id_, subject.text("name"), branch=subject.text("ref")
+            )
+    return None
+
+
+def _push_url(delivery: Fields) -> str:
+    project, before, after = map(delivery.text, ("project.web_url", "before", "after"))
+    if not after.strip("0"):
+        return project
+    if before.strip("0"):
+        return f"{project}/-/compare/{before[:12]}...{after[:12]}"
+    return f"{project}/-/commits/{quote(delivery.text('ref').split('/', 2)[-1])}"
+
+
+def _comment(delivery: Fields, note: Fields) -> Activity | None:
+    for field, thing in _TOPICS.items():
+        if topic := delivery[field]:
+            name = topic.text("id")[:7] if thing is Thing.COMMIT else topic.text("iid")
+            return Activity(
+                Action.COMMENTED, thing, note.text("url"), name, topic.text("title"), note.text("note")
+            )
+    return None

@@ -1,0 +1,222 @@
+"""Tests the posts that the deliveries of GitHub, GitLab, Gitea and Forgejo cause."""
+
+import json
+import re
+from random import Random
+from urllib.parse import urlencode
+
+from twisted.internet.defer import maybeDeferred
+
+from bulletin.core.board.text.names import NameIndex
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.formatting.blocks import Kind, blocks
+from bulletin.core.formatting.mentions import find_mentions
+from bulletin.core.formatting.plain import plain_excerpt
+from bulletin.core.formatting.spans import spans
+from bulletin.core.limits import MIB
+from bulletin.core.operations.webhooks import CheckWebhook
+from bulletin.roles.web import webhooks
+from tests.roles.web.sample_deliveries import (
+    COMMENT,
+    HUB,
+    LAB_TOPIC,
+    NOISE,
+    NOTE,
+    POSTED,
+    SECRET,
+    TOPIC,
+    commit,
+    gitea,
+    github,
+    gitlab,
+    pushed,
+)
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_browser import WebTestCase
+
+KEY = "bib_" + "k" * 32
+PATH = f"/hooks/geral/code/{KEY}"
+OPENED = github("issues", action="opened", issue=TOPIC)
+
+
+class ForgeTests(WebTestCase):
+    make_board = CoreBoard
+
+    def setUp(self):
+        super().setUp()
+        self.patch(webhooks, "deferToThread", maybeDeferred)
+        owner = {"user": "ana", "token": self.board.account("ana"), "channel": "geral"}
+        self.board.do("channel", **owner)
+        self.board.do("create_webhook", **owner, name="code", key=KEY)
+
+    def send(self, delivery, path=PATH, encode=json.dumps, **more):
+        headers, body = delivery
+        response = self.request(path, "POST", encode(body).encode(), **headers, **more)
+        return response.status, response.body
+
+    def post_for(self, delivery, **options):
+        self.assertEqual(self.send(delivery, **options), (200, b"ok"))
+        return self.board.texts(limit=1)[-1]
+
+    def test_each_event_becomes_one_short_post_from_json_or_a_form(self):
+        for number, (delivery, text) in enumerate(POSTED):
+            encode = json.dumps if number % 2 else lambda body: urlencode({"payload": json.dumps(body)})
+            self.assertEqual(self.post_for(delivery, encode=encode), f"[*acme/shop*] {text}")
+        self.assertEqual(len(self.board.texts()), len(POSTED))
+
+    def test_noise_and_secrets_are_accepted_but_not_posted(self):
+        for delivery in (*NOISE, *SECRET):
+            self.assertEqual(self.send(delivery), (200, b"ignored"), delivery)
+        self.assertEqual(self.board.texts(), [])
+
+    def test_ignored_event_needs_a_valid_key_too(self):
+        self.board.refuses = lambda request: (
+            isinstance(request, CheckWebhook) and Refusal(Code.NOT_AUTHORIZED)
+        )
+        self.assertEqual(self.send(NOISE[0]), (403, b"no_service"))
+
+    def test_comment_is_quoted_only_from_a_public_repository(self):
+        comment = {"action": "created", "issue": TOPIC, "comment": COMMENT}
+        hidden = ({"private": True}, {}, {"private": False, "internal": True})
+        for delivery in (
+            *(
+                github("issue_comment", **comment, repository={"full_name": "acme/shop"} | each)
+                for each in (*hidden, {"private": False, "owner": {"visibility": "limited"}})
+            ),
+            gitlab(
+                "Note", object_attributes=NOTE, issue=LAB_TOPIC, project={"name": "a", "visibility_level": 10}
+            ),
+        ):
+            self.assertTrue(self.post_for(delivery).endswith("Fix the cart"))
+
+    def test_redelivery_posts_once(self):
+        issue = {"object_attributes": LAB_TOPIC | {"action": "open"}}
+        for delivery, header, ids, posts in (
+            (OPENED, "X-GitHub-Delivery", "112", 2),
+            (gitlab("Issue", **issue), "Idempotency-Key", "334", 2),
+            (gitlab("Issue", **issue), "X-Gitlab-Event-UUID", "56", 1),
+            (gitea("issues", action="opened", issue=TOPIC), "X-Gitea-Delivery", "78", 1),
+        ):
+            before = len(self.board.texts())
+            for id_ in ids:
+                self.post_for(delivery, **{header: id_})
+            self.assertEqual(len(self.board.texts()) - before, posts, header)
+
+    def test_only_the_first_ping_is_posted(self):
+        for id_, person in enumerate(("ana", "ana", "bia")):
+            ping = github("ping", hook_id=1, sender={"login": person})
+            self.assertEqual(self.send(ping, X_GitHub_Delivery=str(id_))[0], 200)
+        self.assertEqual(len(self.board.texts()), 1)
+
+    def test_comments_of_one_review_share_a_post_but_its_verdict_has_its_own(self):
+        for id_, state in enumerate(("commented", "approved"), 1):
+            for line in range(3):
+                comment = {"pull_request_review_id": id_, "body": f"Line {line}"}
+                self.send(
+                    github(
+                        "pull_request_review_comment", action="created", pull_request=TOPIC, comment=comment
+                    )
+                )
+            review = {"id": id_, "state": state}
+            self.send(github("pull_request_review", action="submitted", pull_request=TOPIC, review=review))
+        self.assertEqual(
+            [text.split()[2] for text in self.board.texts()], ["commented", "commented", "approved"]
+        )
+
+    def test_giteas_slack_format_is_still_read_as_slacks(self):
+        headers, _ = gitea("push")
+        for id_ in "12":
+            self.post_for((headers, {"text": "<http://a/b|acme/shop> has news"}), X_Gitea_Delivery=id_)
+        self.assertEqual(self.board.texts(), ["[acme/shop](http://a/b) has news"] * 2)
+
+    def test_url_chooses_the_language(self):
+        self.assertIn("ana abriu", self.post_for(OPENED, path=f"{PATH}?lang=pt"))
+
+    def test_mail_shows_the_address(self):
+        self.assertIn(f"issue #7 <{HUB}/7>", plain_excerpt(self.post_for(OPENED), 500))
+
+    def test_largest_push_lists_its_last_five_commits(self):
+        commits = [
+            commit(number) | {"added": [f"src/{'x' * 30}/{each}" for each in range(10)]}
+            for number in range(2048)
+        ]
+        delivery = github("push", **pushed(commits))
+        self.assertGreater(len(json.dumps(delivery[1])), MIB)
+        first, *lines = self.post_for(delivery).split("\n")
+        self.assertIn("2048 commits", first)
+        self.assertEqual([line.split()[-1] for line in lines], ["2043", "2044", "2045", "2046", "2047"])
+
+    def test_oversized_body_is_refused(self):
+        for body in ({"sender": "x" * webhooks.DELIVERY_BYTES_MAX}, {"text": "x" * MIB}):
+            self.assertEqual(self.send((OPENED[0], body)), (413, b"payload_too_large"))
+
+    def test_long_title_is_shortened_but_not_inside_a_url(self):
+        for title, end in (
+            ("word " * 999, "word …"),
+            ("語" * 999, "語…"),
+            (f"See {HUB}/{'x' * 999}", "See …"),
+        ):
+            post = self.post_for(github("issues", action="opened", issue=TOPIC | {"title": title}))
+            self.assertEqual((post[-len(end) :], len(post) < 200), (end, True))
+
+    def test_titles_and_commit_messages_stay_text_and_mention_nobody(self):
+        parts = (
+            *("@all", "@ana", "＠ana", "<!channel>", "<@U1>", ":fire:", "&amp;", "a", "見", " ", " ", " ", ",", "|"),
+            *("*", "**", "_", "~", "~~", "$", "$x^2$", r"$\pi$", r"\(", r"\)", "\\", "`", "```", "> ", "- ", "# "),
+            *("[", "]", "(", ")", "[a](http://b.example)", "http://b.example", "b.example/", "b.com/", "www."),
+        )  # fmt: skip
+        random, names = Random(1), NameIndex.of({"ana": ""})
+
+        def visible(text):
+            return re.sub(r"[\s\u2060\u034f]", "", text).replace("‵", "`")
+
+        for number in range(300):
+            titles = ["".join(random.choices(parts, k=random.randint(1, 5))) + "." for _ in range(2)]
+            if number % 2:
+                delivery = github("push", **pushed([*map(commit, (number, 999), titles)], compare=HUB))
+                meant = (
+                    f"[acme/shop] ana pushed 2 commits to main{number:07}{titles[0]}0000999{titles[1]}"
+                )
+            else:
+                issue, comment = TOPIC | {"title": titles[0]}, {"body": f"{number} {titles[1]}"}
+                delivery = github("issue_comment", action="created", issue=issue, comment=comment)
+                meant = f"[acme/shop] ana commented on issue #7: {titles[0]}{number}{titles[1]}"
+            post = self.post_for(delivery)
+            found = [span for block in blocks(post) for span in spans(block)]
+            self.assertEqual(visible("".join(span.text for span in found)), visible(meant), post)
+            self.assertEqual(sum(bool(span.styles) for span in found), 4 if number % 2 else 1, post)
+            self.assertLessEqual({block.kind for block in blocks(post)}, {Kind.TEXT, Kind.ITEM, Kind.QUOTE})
+            mentions = find_mentions(post, names)
+            self.assertFalse(mentions.everyone or mentions.users, post)
+
+    def test_missing_null_and_wrongly_typed_fields_are_never_an_error(self):
+        odd = (
+            None,
+            True,
+            -1,
+            10**60,
+            1.5,
+            "",
+            " ",
+            "\0\ud800\n",
+            "{x} @all",
+            "javascript:x",
+            [],
+            [1, {}],
+            {"a": []},
+        )
+        random = Random(1)
+
+        def damaged(value):
+            if isinstance(value, dict):
+                return {
+                    name: random.choice(odd) if random.random() < 0.12 else damaged(each)
+                    for name, each in value.items()
+                    if random.random() > 0.05
+                }
+            return list(map(damaged, value)) if isinstance(value, list) else value
+
+        for (headers, body), _ in POSTED * 20:
+            broken = damaged(body)
+            self.assertEqual(self.send((headers, broken))[0], 200, broken)
+        self.assertFalse(any(find_mentions(text, NameIndex()).everyone for text in self.board.texts(limit=500)))
