@@ -21,7 +21,7 @@ what they missed from the history.
     uploads, downloads, previews            transfer attachments; scale pictures down
     file_access, file_cache                 read a file with a visitor's permission; keep recent ones
     file_links                              opens a file's address as the page's current user, or says why not
-    webhooks, slack/                        accept incoming webhooks, and convert their messages
+    webhooks, slack/, forges/               accept incoming webhooks, and convert their messages
     stream_routes, streams, stream_reads    open event streams; limit them, and their reads
     feed, events, update_stream             feed the streams of pages, and of scripts
     presence, board_watch                   who is online; whether the board answers, and admits strangers

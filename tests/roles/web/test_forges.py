@@ -174,9 +174,7 @@ class ForgeTests(WebTestCase):
             titles = ["".join(random.choices(parts, k=random.randint(1, 5))) + "." for _ in range(2)]
             if number % 2:
                 delivery = github("push", **pushed([*map(commit, (number, 999), titles)], compare=HUB))
-                meant = (
-                    f"[acme/shop] ana pushed 2 commits to main{number:07}{titles[0]}0000999{titles[1]}"
-                )
+                meant = f"[acme/shop] ana pushed 2 commits to main{number:07}{titles[0]}0000999{titles[1]}"
             else:
                 issue, comment = TOPIC | {"title": titles[0]}, {"body": f"{number} {titles[1]}"}
                 delivery = github("issue_comment", action="created", issue=issue, comment=comment)
@@ -219,4 +217,6 @@ class ForgeTests(WebTestCase):
         for (headers, body), _ in POSTED * 20:
             broken = damaged(body)
             self.assertEqual(self.send((headers, broken))[0], 200, broken)
-        self.assertFalse(any(find_mentions(text, NameIndex()).everyone for text in self.board.texts(limit=500)))
+        self.assertFalse(
+            any(find_mentions(text, NameIndex()).everyone for text in self.board.texts(limit=500))
+        )

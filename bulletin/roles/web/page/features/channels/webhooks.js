@@ -4,8 +4,9 @@
 import { Refused, random, read } from '../../api/ask.js';
 import { writeOnce } from '../../api/write-once.js';
 import { element, row } from '../../basics/dom.js';
-import { dateFormatter, wanted } from '../../basics/locale.js';
+import { dateFormatter, language, wanted } from '../../basics/locale.js';
 import { publicUrl } from '../../basics/page-url.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
 import { fold } from '../../basics/text.js';
 import { displayName, namesOf } from '../../model/names/directory.js';
 import { findPeople } from '../../state/people-requests.js';
@@ -14,6 +15,19 @@ import { secretBox } from '../../widgets/secret.js';
 import { say } from './sentences.js';
 
 const day = dateFormatter(wanted, { dateStyle: 'medium' });
+
+const sayStep = sentenceTable({
+  forge: 'In GitHub, GitLab, Gitea or Forgejo, open the repository’s Settings → Webhooks, add this URL, and select all events. This channel then sees titles and commit messages, even of a private repository.',
+  language: 'For their posts in your language, append {query} to the URL.',
+  others: 'In other programs, choose Slack, and enter this URL.',
+});
+
+/** @returns {HTMLElement[]} What to do with a new URL. */
+function steps() {
+  const [code] = language.split('-');
+  const translated = code === 'en' ? '' : ` ${sayStep('language', { query: `?lang=${code}` })}`;
+  return [sayStep('forge') + translated, sayStep('others')].map((text) => element('p', {}, text));
+}
 
 export class Webhooks {
   #channel = '';
@@ -106,7 +120,7 @@ export class Webhooks {
     const request = { user: this.board.user, channel, name };
     const { webhook: id, key } = await writeOnce('create_webhook', request, `bib_${random(16)}`);
     const url = new URL(`hooks/${[channel, name, key].map(encodeURIComponent).join('/')}`, publicUrl());
-    const box = secretBox(say('address', { name }), url.href);
+    const box = secretBox(say('address', { name }), url.href, ...steps());
     this.#urls.set(id, { channel, box });
     if (channel !== this.#channel) return;
     this.#name.value = '';
