@@ -69,9 +69,7 @@ complete, checked, woken = False, 0.0, 0
 while True:
     if not complete or time.monotonic() > checked + 2:  # publications can be lost; the history has every post
         page, checked = ask("history", channel=channel, desde=wanted - 1), time.monotonic()
-        wanted = max(
-            [wanted, *(post["seq"] for post in page["messages"][:1])]
-        )  # the oldest posts may have expired
+        wanted = max([wanted, *(post["seq"] for post in page["messages"][:1])])  # old posts may expire
         complete = all(show(post) for post in page["messages"]) and not page["mais"]
     elif proxy.poll(2000):
         topic, body = proxy.recv_multipart()
