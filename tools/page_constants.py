@@ -26,6 +26,7 @@ SOURCES = {
     "core.limits": "FILE_NAME_BYTES_MAX FILES_PER_POST NAME_BYTES_MAX PAGE_POSTS_MAX PIECE_BYTES "
     "REQUEST_BYTES_MAX TEACHER_QUOTA_BYTES USER_QUOTA_BYTES",
     "core.operations.people": "SETUP_REMOVALS_MAX",
+    "core.operations.read_positions": "POSITIONS_PER_WRITE_MAX",
     "core.operations.reports": "REASON_BYTES_MAX",
     "core.operations.spaces": "ROLES_PER_REQUEST_MAX SPACES_PER_PAGE",
     "core.wire.pacing": "CHUNK_PIECES_MAX CLIENT_CHUNK_SECONDS_MAX DELAY_TARGET_SECONDS",

@@ -1,7 +1,7 @@
 """The subcommands of ``channel``, which change a channel's settings, and the display of those settings."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
@@ -231,8 +231,12 @@ def parse_duration(text: str) -> int:
     return int(match[1]) * _SECONDS_PER_UNIT[match[2]]
 
 
-async def disclose_receipts(host: CommandContext, channels: Iterable[str]) -> None:
+async def disclose_receipts(host: CommandContext, channels: Sequence[str]) -> None:
     """Print a notice for each of these channels whose moderators get read receipts."""
+    if len(channels) > 1:  # One request rules out nearly all of them.
+        own = await host.board.settings(mine=True)
+        candidates = set(own[ANNOUNCEMENTS]).intersection(own["privados"])
+        channels = [channel for channel in channels if channel in candidates]
     for channel in channels:
         settings = await host.board.settings(channel)
         if settings.get(RECEIPTS_FROM):

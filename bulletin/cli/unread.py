@@ -8,8 +8,10 @@ from bulletin.cli.members import channel_label
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import CommandContext, name_list
 from bulletin.cli.parser import command
+from bulletin.client.conversations import GROUPS
+from bulletin.core.board.settings import NOTIFY, NOTIFY_NONE
 from bulletin.core.errors import N_
-from bulletin.core.operations.channel_replies import ConversationState
+from bulletin.core.operations.channel_replies import Unread
 from bulletin.core.wire.fields import to_fields
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
@@ -84,24 +86,19 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
     board, show = host.board, host.show
     if channel is not None:
         await board.settings(channel)  # refuses a wrong name, and finds the board's spelling
-    # The JSON rows keep the fields of the older count, which also leaves out muted channels.
-    rows = [
-        each for each in await board.unread() if channel is None or each.channel == board.spelled(channel)
-    ]
-    counted = await board.unread_state()
-    states = {each.name: each for each in counted.conversations or () if each.count}
-    groups = await board.groups()
-    for row in rows:
-        state = states.get(row.channel, ConversationState(row.channel, 0))
+    counted, settings = await board.unread_state(), await board.settings(mine=True)
+    states = [each for each in counted.conversations or () if each.count and not each.private]
+    if channel is None:
+        states = [each for each in states if settings.get(NOTIFY, {}).get(each.name) != NOTIFY_NONE]
+    else:
+        states = [each for each in states if each.name == board.spelled(channel)]
+    for state in sorted(states, key=lambda each: not each.mentions):
         totals = [show.language.count("{number} post", "{number} posts", state.count)]
         if state.mentions:
             totals.append(show.language.count("{number} mention", "{number} mentions", len(state.mentions)))
-        lines = (
-            [f"{channel_label(show.spaces.label(row.channel), groups)}: {', '.join(totals)}"]
-            if state.count
-            else []
-        )
-        show.result(lines, **to_fields(row, aliases=True), count=state.count)
-    if not any(row.channel in states for row in rows):
+        label = channel_label(show.spaces.label(state.name), settings.get(GROUPS, {}))
+        fields = to_fields(Unread(state.name, state.count, state.mentions), aliases=True)
+        show.result([f"{label}: {', '.join(totals)}"], **fields, count=state.count)
+    if not states:
         show.notice(N_("There are no unread posts in the channels."))
     warn_if_incomplete(show, counted)

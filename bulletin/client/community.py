@@ -246,7 +246,7 @@ class CommunityOperations(ABC):
         return await self.ask(channels.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
 
     async def unread(self) -> tuple[channel_replies.Unread, ...]:
-        """Return the user's unread posts and mentions in each channel that they have not muted.
+        """Return the user's unread posts and mentions in up to 1,000 channels that they have not muted.
 
         The counts include the user's own posts. For the counts that people see, use `unread_state`.
         """

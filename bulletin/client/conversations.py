@@ -11,7 +11,7 @@ from bulletin.core.board.model import StreamKind, split_post_key
 from bulletin.core.board.settings import ANNOUNCEMENTS, READ_POSITION, ROLE, THREAD_READ, THREADED
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
+from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.operations.anonymous import AskerRevealed, RevealAsker
 from bulletin.core.operations.channel_replies import ConversationState, UnreadChannels
 from bulletin.core.operations.channels import POSITIONS_MAX, CountUnread
@@ -19,6 +19,7 @@ from bulletin.core.operations.home import Home, ShowHome
 from bulletin.core.operations.people import DeleteRecent, OpenGroup
 from bulletin.core.operations.people_replies import GroupOpened, Person, PostsDeleted
 from bulletin.core.operations.polls import CastVote
+from bulletin.core.operations.read_positions import POSITIONS_PER_WRITE_MAX, MarkRead
 from bulletin.core.operations.receipts import SeenBy, ShowSeenBy
 from bulletin.core.operations.replies import Amended, Noted, PublishedPage, SettingsShown
 from bulletin.core.operations.settings import SetSetting, ShowSettings
@@ -48,6 +49,10 @@ def check_members(people: Iterable[Person]) -> None:
         if person.is_removed or not person.has_password:
             code = Code.USER_REMOVED if person.is_removed else Code.NO_PASSWORD
             raise Refused(Refusal(code, "membros"), "", person.name)
+
+
+def _position_lines(positions: Mapping[str, tuple[int, int]]) -> list[str]:
+    return [f"- {generation} {seq} {name}" for name, (generation, seq) in positions.items()]
 
 
 class ConversationOperations(DirectoryOperations):
@@ -189,8 +194,7 @@ class ConversationOperations(DirectoryOperations):
 
         :param positions: the generation and ``seq`` of read positions that the board lacks, by conversation.
         """
-        lines = [f"- {generation} {seq} {name}" for name, (generation, seq) in (positions or {}).items()]
-        text = "\n".join(lines[-POSITIONS_MAX:])
+        text = "\n".join(_position_lines(positions or {})[-POSITIONS_MAX:])
         return await self.ask(
             CountUnread(ReadLevel.LINEARIZABLE, self.user, final=True, positions=text), UnreadChannels
         )
@@ -230,21 +234,42 @@ class ConversationOperations(DirectoryOperations):
         """
         self._require_token()
         if channel is None:
-            heads, received = await self.channels(mine=True), await self._last_received()
+            heads = await self.channels(mine=True)
         else:
             page = await self.page(Stream(StreamKind.CHANNEL, channel), limit=1)
-            heads, received = {self.spelled(channel): page.head}, {}
-        positions = (await self.settings(mine=True)).get(READ_POSITION, {})
-        behind = {
-            name: seq for name, seq in (heads | received).items() if seq and seq > positions.get(name, 0)
-        }
-        for name, seq in behind.items():
-            await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)
-        states = (await self.unread_state()).conversations or ()
-        marked = [(state.name, root) for state in states if state.name in heads for root in state.marked]
-        for name, root in marked:
-            await self.mark_thread_unread(PermanentName(name), root, remove=True)
-        return [name for name in behind | dict(marked) if name in heads]
+            heads = {self.spelled(channel): page.head}
+        positions, marks = {}, {}
+        for state in (await self.unread_state()).conversations or ():
+            # A channel's count leaves out some replies, so only its head says how far to go.
+            last = max(state.ranges, default=0) if state.private else heads.get(state.name) or 0
+            if (channel is None or state.name in heads) and (last > state.read or state.marked):
+                positions[state.name] = state.generation, max(last, state.read)
+                marks[state.name] = state.marked
+        await self._save_positions(positions, marks)
+        return [name for name in positions if name in heads]
+
+    async def _save_positions(
+        self, positions: Mapping[str, tuple[int, int]], marks: Mapping[str, Iterable[int]]
+    ) -> None:
+        """Save read positions, and remove the marks as unread from these threads of the same channels."""
+        lines = _position_lines(positions)
+        try:
+            for start in range(0, len(lines), POSITIONS_PER_WRITE_MAX):
+                text = "\n".join(lines[start : start + POSITIONS_PER_WRITE_MAX])
+                await self.ask(MarkRead(self.user, text, unmarks=any(marks.values())), Noted)
+        except Refused as refused:
+            if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # Level 25 takes them one by one.
+                raise
+            for name, (generation, seq) in positions.items():
+                await self.ask(
+                    SetSetting(self.user, READ_POSITION, "", name, seq, generation=generation), Noted
+                )
+                for root in marks.get(name, ()):
+                    await self.mark_thread_unread(PermanentName(name), root, remove=True)
+
+    async def save_positions(self, positions: Mapping[str, tuple[int, int]]) -> None:
+        """Save the generation and ``seq`` of read positions, by conversation. A higher stored one stays."""
+        await self._save_positions(positions, {})
 
     async def seen_by(self, channel: str, seq: int) -> SeenBy:
         """Return who has not reached a post of a private announcement channel. Only its moderators may."""
@@ -254,17 +279,6 @@ class ConversationOperations(DirectoryOperations):
         # The board would refuse with sem_permissao, whose advice is to ask a moderator.
         if self.link.caller.token is None:
             raise Refused(Refusal(Code.NOT_AUTHORIZED, "user"), "")
-
-    async def _last_received(self) -> dict[str, int]:
-        """Return the number of the last private message from each sender."""
-        last: dict[str, int] = {}
-        since = 0
-        while True:
-            page = await self.page(Stream(StreamKind.INBOX, self.user), since=since, limit=PAGE_POSTS_MAX)
-            last |= {post.user: post.seq for post in page.posts}
-            if not (page.more and page.posts):
-                return last
-            since = page.posts[-1].seq
 
     # Moderation
 

@@ -5,10 +5,11 @@ from selenium.webdriver.support.select import Select
 
 from tests.browser.class_case import NAMES, PASSWORD, PHONE, QUESTIONS, ClassCase
 from tests.browser.gestures import DROP_FILE, DROP_NAMED_FILE
-from tests.browser.page_contents import card, post, texts, wait_for_texts, wait_for_threads
+from tests.browser.page_contents import REQUESTS, card, post, texts, wait_for_texts, wait_for_threads
 from tests.browser.screen_sizes import COMPUTER
 
 SPOKEN = "return document.getElementById('spoken').textContent"
+MARKING = {"mark_read", "mark_thread_unread"}
 WHOLE_CARDS = """
     const { bottom } = document.querySelector('#threads .scroller').getBoundingClientRect();
     const cards = [...document.querySelectorAll('#threads li')];
@@ -61,6 +62,24 @@ class QuestionTests(ClassCase):
         pupil.expect(lambda: self.act("marta", "unanswered")["threads"][-1]["waiting_since"]).to_equal(11)
         authors = [each["user"] for each in self.act("jp", "thread", seq=8)["messages"]]
         self.assertEqual(authors, ["(anonymous)", "jp", "marta", "(anonymous)", "(anonymous)"])
+
+    def test_marking_everything_as_read_takes_one_write(self):
+        for seq in 1, 2, 3:
+            self.act("bia", "mark_thread_unread", seq=seq)
+        pupil = self.enter("bia", COMPUTER)
+        pupil.find("#all-read:not([hidden])").click()
+        pupil.confirm()
+        pupil.wait_until_gone("#all-read:not([hidden])")
+
+        def unread():
+            return [
+                each for each in self.act("bia", "unread", final=True)["conversations"] if "count" in each
+            ]
+
+        pupil.expect(unread).to_equal([])
+        pupil.expect(lambda: [name for name in pupil.run(REQUESTS) if name in MARKING]).to_equal(
+            ["mark_read"]
+        )
 
     def test_the_teacher_works_through_the_queue(self):
         self.act("bia", "ask_anonymously", message="Não entendi nada")

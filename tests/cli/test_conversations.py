@@ -261,7 +261,7 @@ class UnreadTests(ConversationTestCase):
             self.board.do(
                 "mark_thread", user="bia", token=self.tokens["bia"], channel="geral", thread=thread, seq=2
             )
-        self.assertEqual(self.values("mentions", "bia", "unread"), [[]])
+        self.assertEqual(self.values("mentions", "bia", "unread"), [])
         self.run_as("bia", "unread geral 2")
         self.assertEqual(self.values("mentions", "bia", "unread"), [[2]])
 

@@ -64,6 +64,7 @@ ENTRY_POINTS = {
     "mark_thread_unread": ("mark_thread_unread", None, None),
     "close_matches": ("search", "search", "search"),
     "follow": ("follow_thread", "thread", "follow"),
+    "mark_read": ("mark_read", "unread", "read"),
     "mark_thread": ("mark_thread", "unread", "unread"),
     "unread": ("unread", "unread", None),  # a session counts for itself, since it knows what it has shown
     "poll": ("poll", "poll", "poll"),

@@ -115,6 +115,7 @@ def threads(board):
     second = board.do("bia", "publish", channel="forum", message="E a segunda?")["seq"]
     board.do("bia", "keep_waiting", channel="forum", seq=second)
     board.do("ana", "home")
+    board.do("ana", "mark_read", positions="- 0 1 geral\n- 0 1 bia", unmark=True)
 
 
 @scene

@@ -176,6 +176,7 @@ class AccessControlTests(BoardTestCase):
             },
             **dict.fromkeys(("reschedule", "unschedule", "send_scheduled"), ({"user": ana, "number": 1},)),
             **dict.fromkeys(("later", "saved"), ({"user": ana},)),
+            "mark_read": ({"user": ana, "positions": f"- 0 1 {public}"},),
             "group": ({"user": ana, "members": [bia, caio]},),
             "create_space": ({"user": ana, "space": unique_name("turma")},),
             "add_space_channel": ({"user": caio, "space": private, "title": "Meu"},),

@@ -49,6 +49,7 @@ LOG_ADDITIONS = {
     "13.is_guest": "`ImportUser` needs level 26 for it",
     "62.join_as": "`SetProvider` needs level 26 for it",
     **dict.fromkeys(map(str, range(110, 119)), "its operation, or the post that it sends, needs level 26"),
+    "104": "`MarkRead` needs level 26",
     "1.setup_settings": "`SetUp` needs level 26 for it",
     "1.revokes_webhooks": "`SetUp` needs level 26 for it",
     "1.removed_accounts": "`SetUp` needs level 26 for it",

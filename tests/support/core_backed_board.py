@@ -16,11 +16,12 @@ class CoreBoard(MemoryCluster):
     :ivar refuses: called with each of these requests. If it returns a refusal, that is sent as the reply.
     """
 
-    def __init__(self):
+    def __init__(self, **settings):
         self._bodies = {}
         super().__init__(seed=1, size=1)
         self.seen = []
         self.refuses = lambda _request: None
+        self.servers[0].settings |= settings
         self.form()
 
     def answer(self, body):

@@ -19,7 +19,7 @@ LIMITS = (
     (author_queries, "ENTRIES_PER_PAGE"),
     (bot_queries, "BOTS_PER_PAGE"),
     (contact_queries, "UNSUPERVISED_PER_PAGE"),
-    (conversations, "PAGE_POSTS_MAX"),
+    (conversations, "POSITIONS_PER_WRITE_MAX"),
     (directory, "FOUND_MAX"),
     (directory_queries, "PARTNERS_PER_PAGE"),
     (people_queries, "ACCOUNTS_PER_PAGE"),

@@ -1,5 +1,6 @@
 """Shows the posts of the user's group conversations without a ``/join``, like private messages."""
 
+from collections.abc import Mapping
 from contextlib import suppress
 
 from bulletin.cli.chat.people import People
@@ -22,6 +23,7 @@ class Groups:
 
     def on_heads(self, heads: Heads) -> None:
         """Look for unread posts if a group that may be the user's has a new one."""
+        has_news = False
         for head in heads.heads:
             name, last = head.stream, self._announced.get(head.stream)
             if not is_group_name(name) or head.seq == last:
@@ -29,13 +31,15 @@ class Groups:
             self._announced[name] = head.seq
             # Nobody can join a group later, so one look at another's group is enough.
             may_be_own = last is None or name in self._board.renderer.groups
-            if may_be_own and name not in self._subscriptions.followed:
-                self._board.start(self.follow_unread())
+            has_news |= may_be_own and name not in self._subscriptions.followed
+        if has_news:
+            self._board.start(self.follow_unread())
 
     async def follow_unread(self, *, is_news: bool = True) -> None:
         """Follow the groups with unread posts. After a failure, the next call catches up.
 
-        :param is_news: whether those posts ring the bell.
+        :param is_news: whether those posts ring the bell. At the start they don't, and the session has
+            just counted.
         """
         if not self._board.renderer.is_authenticated:
             return
@@ -43,5 +47,15 @@ class Groups:
         self._subscriptions.check_read_receipts(settings)
         heads = settings.get("canais", {})
         with suppress(Refused, NoAnswer):
-            for name in tuple(self._board.renderer.groups):
-                await self._subscriptions.follow_if_unread(name, heads.get(name, 0), is_news=is_news)
+            if is_news and self._behind(heads):
+                await self._subscriptions.positions.load()  # another device may have read them
+            for name, read in self._behind(heads).items():
+                await self._subscriptions.follow(name, news_after=read if is_news else None)
+
+    def _behind(self, heads: Mapping[str, int]) -> dict[str, int]:
+        """Return the read position of each group that has later posts, and is not followed yet."""
+        positions, followed = self._subscriptions.positions, self._subscriptions.followed
+        read = {
+            name: positions.seq(name) or 0 for name in self._board.renderer.groups if name not in followed
+        }
+        return {name: seq for name, seq in read.items() if heads.get(name, 0) > seq}

@@ -6,11 +6,9 @@ from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.outage_notice import is_transient
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.handlers.read_positions import Position
-from bulletin.core.board.settings import NOTIFY_NONE, READ_POSITION
+from bulletin.core.board.settings import NOTIFY_NONE
 from bulletin.core.errors import Code
 from bulletin.core.operations.channel_replies import ConversationState
-from bulletin.core.operations.replies import Noted
-from bulletin.core.operations.settings import SetSetting
 
 
 class ReadPositions:
@@ -24,6 +22,7 @@ class ReadPositions:
         """The conversations that were marked as unread. They stay so until the user returns to them."""
         self._resumed: set[str] = set()
         """Those to which the user has returned since the last load. An earlier mark doesn't hold them."""
+        self._counted: tuple[ConversationState, ...] = ()
 
     def seq(self, name: str) -> int | None:
         return self._known[name].seq if name in self._known else None
@@ -48,17 +47,22 @@ class ReadPositions:
         for each in (self._known, self._unsaved, self._held, self._resumed):
             each.clear()
 
-    async def load(self) -> tuple[ConversationState, ...]:
-        """Merge the board's positions into this session's and return the board's counts. Scripts get none."""
+    async def load(self) -> None:
+        """Have the board count, and merge its positions into this session's. Scripts get none.
+
+        This is among the board's most expensive reads, so never call it for each conversation.
+        """
         if not self._board.is_interactive:
-            return ()
+            return
         try:
             state = await self._board.unread_state({name: self._known[name] for name in self._unsaved})
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:
                 raise
-            return ()  # the board has lost its history
-        for each in state.conversations or ():
+            self._counted = ()  # the board has lost its history
+            return
+        self._counted = state.conversations or ()
+        for each in self._counted:
             position, known = Position(each.generation, each.read), self._known.get(each.name)
             if (
                 known is not None
@@ -68,12 +72,16 @@ class ReadPositions:
                 self.hold(each.name)
             self._known[each.name] = max(position, known or position)
         self._resumed.clear()
-        return state.conversations or ()
 
     async def unread_counts(self) -> dict[str, int]:
-        """Return the number of unread posts in each channel that has any and is not muted."""
+        """Count again, and return `last_counts`."""
+        await self.load()
+        return self.last_counts()
+
+    def last_counts(self) -> dict[str, int]:
+        """Return the number of unread posts at the last load, in each channel that has any and is not muted."""
         levels = self._board.renderer.notification_levels
-        channels = (each for each in await self.load() if each.count and not each.private)
+        channels = (each for each in self._counted if each.count and not each.private)
         return {each.name: each.count for each in channels if levels.get(each.name) != NOTIFY_NONE}
 
     async def save(self) -> None:
@@ -85,18 +93,15 @@ class ReadPositions:
         ):
             with suppress(NoAnswer, Refused):
                 await self.load()
-                for name in filter(self._unsaved.__contains__, sorted(self._unsaved)):
-                    await self._save(name, self._known[name])
+                await self._save({name: self._known[name] for name in sorted(self._unsaved)})
 
-    async def _save(self, name: str, position: Position) -> None:
-        generation, seq = position
-        change = SetSetting(
-            self._board.user, READ_POSITION, "", name, seq, only_higher=True, generation=generation
-        )
+    async def _save(self, positions: dict[str, Position]) -> None:
         try:
-            await self._board.ask(change, Noted)
+            await self._board.save_positions(positions)
         except Refused as refused:
             if is_transient(refused.refusal):
                 raise
-        if self._known.get(name) == position:
-            self._unsaved.discard(name)
+            if len(positions) > 1:  # The board may lack room for a new one, which must not cost the others.
+                for name, position in positions.items():
+                    await self._save({name: position})
+        self._unsaved -= {name for name, position in positions.items() if self._known.get(name) == position}

@@ -202,15 +202,13 @@ class Session:
         await self._groups.follow_unread(is_news=False)
         client.link.on_heads = self._groups.on_heads
         client.every(LOAD_SETTINGS_INTERVAL_SECONDS, lambda: self.board.start(self._groups.follow_unread()))
-        with suppress(Refused, NoAnswer):
-            unread_counts = (await self.subscriptions.positions.unread_counts()).items()
-            news = [
-                f"{show.spaces.label(name)} ({number})"
-                for name, number in unread_counts
-                if name not in self.subscriptions.followed
-            ]
-            if news:
-                show.notice(N_("New messages in: {channels}"), channels=", ".join(news))
+        news = [
+            f"{show.spaces.label(name)} ({number})"
+            for name, number in self.subscriptions.positions.last_counts().items()
+            if name not in self.subscriptions.followed
+        ]
+        if news:
+            show.notice(N_("New messages in: {channels}"), channels=", ".join(news))
         if self.outbox.channel is None:
             await self._offer_channels()
 

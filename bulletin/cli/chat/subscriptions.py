@@ -86,14 +86,6 @@ class Subscriptions:
         """The followed channels, without the inbox and the group conversations."""
         return [each for each in self.followed if each is not None and each not in self._renderer.groups]
 
-    async def follow_if_unread(self, channel: str, head: int, *, is_news: bool) -> None:
-        """Follow a channel if the user has not read it up to post ``head``. With ``is_news``, the unread posts ring the bell."""
-        if channel in self.followed or head <= (self.positions.seq(channel) or 0):
-            return
-        await self.positions.load()  # another device may have read them
-        if head > (read := (self.positions.seq(channel) or 0)):
-            await self.follow(channel, news_after=read if is_news else None)
-
     async def follow(self, channel: str | None, news_after: int | None = None) -> None:
         """Follow a channel from its read position, or from its most recent posts if it has none.
 
@@ -205,7 +197,7 @@ class Subscriptions:
 
     async def _resume_position(self, channel: str | None) -> int | None:
         """Return the post number after which to resume, or None to start with the most recent posts."""
-        if channel is not None and self.positions.seq(channel) is None:
+        if channel is not None and self.positions.seq(channel) is None and channel not in self.to_resume:
             await self.positions.load()  # the channel may be newer than this session
         last, position = self._last_shown.get(channel), self.positions.seq(channel or "")
         if channel is None and last is None:

@@ -22,6 +22,7 @@ The other subjects::
     files, receipts, home           attachments; read receipts; a user's questions and announcements
     settings, trash, reports        settings; the trash; reports of posts
     directory, contact, teachers    finding people; who may write privately; the list of teachers
+    read_positions                  saving many read positions at once
     removal                         what removing somebody ends, and leaves usable
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
     bots, webhooks, push            bots; webhooks; Web Push
@@ -52,6 +53,7 @@ from bulletin.core.operations import (  # noqa: F401
     people,
     polls,
     push,
+    read_positions,
     receipts,
     removal,
     reports,

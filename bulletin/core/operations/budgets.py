@@ -23,6 +23,7 @@ class Budget:
 
 WRITE: Final = Budget(400, KIB)
 ROSTER: Final = Budget(400, KIB, "channel and user in the request")
+POSITIONS: Final = Budget(400, KIB, "position in the request, and mark that it removes")
 LOOKUP: Final = Budget(0, 4 * KIB)
 """It is answered from memory."""
 PAGE: Final = Budget(150, KIB, "result")

@@ -7,6 +7,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import Value, invite_hash
 from bulletin.core.board.handlers import setting_changes
+from bulletin.core.board.handlers.read_positions import GENERATION_MAX
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.setting_rules import TRUE, Key, Scope
 from bulletin.core.board.settings import (
@@ -84,7 +85,7 @@ _SETTING: Final = Field("ajuste setting", _setting)
 _VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 
-_GENERATION: Final = number_field("geracao generation", 0, 2**40)
+_GENERATION: Final = number_field("geracao generation", 0, GENERATION_MAX)
 _WHOLE_SPACE: Final = Field("espaco_inteiro whole_space", is_true, default=False)
 
 

@@ -12,7 +12,7 @@ from bulletin.core.board.command_checks import check_command
 from bulletin.core.board.command_rules import COMMAND_RULES, decode_payload
 from bulletin.core.board.commands import AuthMethod, Command, decode
 from bulletin.core.board.failures import format_position
-from bulletin.core.board.handlers import anonymous_posts, marks, posts, threads, uploads
+from bulletin.core.board.handlers import anonymous_posts, marks, posts, read_positions, threads, uploads
 from bulletin.core.board.model import Post
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.state import BoardState
@@ -40,7 +40,7 @@ DISPOSABLE: Final[frozenset[str]] = frozenset({
 
 _NEW_POSTS: Final = frozenset({posts.PUBLISH, posts.SEND, anonymous_posts.POST_ANONYMOUSLY})
 _MARKS: Final = frozenset({
-    marks.REACT, marks.PIN, marks.CAST_VOTE, threads.KEEP_WAITING,
+    marks.REACT, marks.PIN, marks.CAST_VOTE, threads.KEEP_WAITING, read_positions.MARK_READ,
     threads.FOLLOW, threads.RESOLVE, threads.ACCEPT, threads.MARK_THREAD_READ, threads.MARK_THREAD_UNREAD,
 })  # fmt: skip
 

@@ -146,6 +146,26 @@ class CachedDownloadTests(FeedTestCase):
         self.assertEqual(self.get(self.bia, 960, If_None_Match=f'"{PHOTO}-960"').status, 304)
         self.assertEqual(self.get(self.bia, 960, Range="bytes=2-").body, b"all")
 
+    def test_dead_worker_is_not_restarted_before_the_pause_ends_even_for_a_waiting_request(self):
+        for _ in range(2):  # each failure begins a pause
+            responses = [self.get(self.bia, 960), self.get(self.bia, 128)]
+            self.jobs.pop().errback(WorkerFailed())
+            self.reactor.advance(previews.RESTART_DELAY_SECONDS - 1)
+            responses.append(self.get(self.bia, 960))
+            self.assertEqual(([each.body for each in responses], self.jobs), ([JPEG] * 3, []))
+            self.reactor.advance(1)
+        response = self.get(self.bia, 960)
+        self.jobs.pop().callback(b"small")
+        self.sockets.turn()
+        self.assertEqual(response.body, b"small")
+
+    def test_rejected_picture_begins_no_pause(self):
+        self.get(self.bia, 960)
+        self.jobs.pop().callback(b"")
+        self.get(self.bia, 128)
+        self.assertEqual(len(self.jobs), 1)
+        self.jobs.pop().callback(b"")
+
     def test_original_is_served_after_a_failure_and_only_a_rejection_is_remembered(self):
         responses = [self.get(self.bia, 960)]
         self.jobs.pop().errback(WorkerFailed())

@@ -114,6 +114,7 @@ class RenderingTests(FeedTestCase):
         first = self.render(self.ana, "a")
         self.job.errback(WorkerFailed("killed"))
         self.assertEqual([each.json["results"] for each in (first, self.render(self.ana, "a"))], [[], []])
+        self.assertEqual(self.jobs, ["a"])
         self.pass_time(0.2)
         self.render(self.ana, "a")
         self.assertEqual(self.jobs, ["a", "a"])

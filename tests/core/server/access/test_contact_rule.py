@@ -67,7 +67,7 @@ OTHER_WRITES = {
     "takes something back": "delete revoke_bot revoke_link revoke_webhook cancel_upload removido",
     "only hides or deletes": "trash delete_trashed",
     "concerns only the user's own account": (
-        "accept_invitation add_bot end_logins extend_login follow mark_thread mark_thread_unread "
+        "accept_invitation add_bot end_logins extend_login follow mark_read mark_thread mark_thread_unread "
         "remind save unschedule push_key reset_password subscribe_push terminal_token test_push upload "
         "ficha lido avisos bloqueado conversa_silenciada canal_favorito conversa_favorita sossego pausa"
     ),

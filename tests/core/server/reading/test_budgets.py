@@ -79,6 +79,7 @@ REQUESTS = (
     ("accept", HERE | {"seq": 4}),
     ("pins", HERE | {"summary_for": "ana"}),
     ("mark_thread", FIRST | {"thread": 1}),
+    ("mark_read", {"positions": "- 0 1 geral", "unmark": True}),
     ("react", FIRST | {"emoji": "🎉"}),
     ("edit", FIRST | {"message": "outra"}),
     ("check_report", HERE | {"author": "caio"}),

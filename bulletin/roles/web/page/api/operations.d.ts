@@ -65,6 +65,7 @@ interface Operations {
   mail_set: { fields: Requests.MailSet; reply: Replies.Noted; safe: false };
   mail_status: { fields: Requests.MailStatus; reply: Replies.MailStatus; safe: false };
   mail_test: { fields: Requests.MailTest; reply: Replies.Noted; safe: false };
+  mark_read: { fields: Requests.MarkRead; reply: Replies.Noted; safe: false };
   mark_thread: { fields: Requests.MarkThread; reply: Replies.Noted; safe: false };
   mark_thread_unread: { fields: Requests.MarkThreadUnread; reply: Replies.Amended; safe: false };
   mentions: { fields: Requests.Mentions; reply: Replies.PublishedPage; safe: true };
@@ -514,6 +515,11 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'email', string>
     & May<'idioma' | 'language', string>
+    & May<'id', string>;
+  type MarkRead =
+    & May<'user', string>
+    & Must<'posicoes' | 'positions', string>
+    & May<'desmarcar' | 'unmark', boolean>
     & May<'id', string>;
   type MarkThread =
     & May<'user', string>

@@ -4,5 +4,6 @@
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
   STARRED_CHANNEL: 26,
+  mark_read: 26,
   preview_removal: 26,
 };

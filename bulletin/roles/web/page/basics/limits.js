@@ -42,6 +42,9 @@ export const USER_QUOTA_BYTES = 1073741824;
 // core/operations/people.py
 export const SETUP_REMOVALS_MAX = 1000;
 
+// core/operations/read_positions.py
+export const POSITIONS_PER_WRITE_MAX = 500;
+
 // core/operations/reports.py
 export const REASON_BYTES_MAX = 1000;
 

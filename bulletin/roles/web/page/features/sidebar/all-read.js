@@ -2,11 +2,29 @@
 // The sidebar's button that marks everything as read.
 
 import { find, icon } from '../../basics/dom.js';
-import { savePositions } from '../../state/unread/requests.js';
+import { savePositions, saveTogether } from '../../state/unread/requests.js';
 import { CHECKS } from '../../widgets/drawings.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
+
+/**
+ * @param {import('../../state/store.js').Store} board
+ * @param {import('../composer/sender.js').Sender} sender
+ */
+export async function markAllRead(board, sender) {
+  const { unread } = board;
+  const marks = [...unread.posts.keys()].flatMap((name) => unread.marked(name).map((root) => ({ name, root })));
+  for (const { name, root } of marks) unread.setMarked(name, root, false);
+  unread.seeAll();
+  sender.hooks.changed('');
+  // The outbox outlasts an outage, and keeps a removal behind a mark that is still waiting there.
+  const isWaiting = [...sender.outbox.changes()].some(({ markedRoot }) => markedRoot);
+  if (isWaiting || !(await saveTogether(board, marks.map(({ name }) => name)))) {
+    for (const { name, root } of marks) sender.setThreadUnread(name, root, false);
+  }
+  await savePositions(board);
+}
 
 /**
  * Returns a function that updates the button, which is there only while something may be unread.
@@ -19,9 +37,7 @@ export function offerAllRead(board, button, sender) {
   button.setAttribute('aria-label', button.title);
   button.append(icon(CHECKS));
   const send = () => {
-    board.unread.seeAll();
-    for (const name of board.unread.posts.keys()) sender.unmarkThreads(name);
-    savePositions(board);
+    markAllRead(board, sender);
     toast(say('allRead'));
   };
   button.onclick = () => {

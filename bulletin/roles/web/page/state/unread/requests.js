@@ -2,6 +2,7 @@
 // Exchanges read positions with the board. A name without a password keeps them in a cookie instead.
 
 import { Refused, Unavailable, blockedAsOutage, write } from '../../api/ask.js';
+import { POSITIONS_PER_WRITE_MAX } from '../../basics/limits.js';
 import { remember, rememberName } from '../../basics/storage.js';
 
 const SAVE_INTERVAL_MS = 30_000;
@@ -48,10 +49,36 @@ async function save({ user, unread }, { key, name, root, generation, seq }) {
   return true;
 }
 
+/**
+ * Saves the positions in conversations with few writes. Returns false if they must be saved one by one.
+ * @param {Store} store
+ * @param {string[]} unmarked All channels with threads that are marked as unread, to remove those marks.
+ */
+export async function saveTogether(store, unmarked = []) {
+  if (!store.isLoaded || !store.proven || !store.supports('mark_read')) return false;
+  const { user, unread: { positions } } = store;
+  const unsaved = positions.unsaved().filter(({ root }) => root === undefined).map(({ name }) => name);
+  const names = [...new Set([...unmarked, ...unsaved])];
+  while (names.length) {
+    const batch = names.splice(0, POSITIONS_PER_WRITE_MAX).map((name) => ({ name, at: positions.get(name) }));
+    const lines = batch.map(({ name, at }) => `- ${at[0]} ${at[1]} ${name.slice(1)}`).join('\n');
+    try {
+      await write('mark_read', { user, positions: lines, unmark: unmarked.length > 0 }, { keepalive: true });
+    } catch (error) {
+      if (error instanceof Unavailable || error instanceof Refused) return false;
+      throw error;
+    }
+    const kept = batch.filter(({ name }) => positions.all.has(name));
+    positions.merge(kept.map(({ name, at }) => [name, [at[0], at[1], true]]));
+  }
+  return true;
+}
+
 /** @param {Store} store */
 export async function savePositions(store) {
   if (!store.isLoaded) return;
   store.unread.hasReadNotification = false;
+  if (store.unread.positions.unsaved().length > WRITES_AT_ONCE) await saveTogether(store);
   const unsaved = store.unread.positions.unsaved();
   if (!store.proven) {
     const inConversations = unsaved.filter(({ root }) => root === undefined);
