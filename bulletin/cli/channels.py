@@ -8,8 +8,8 @@ from bulletin.cli import (
 )
 from bulletin.cli.arguments import CHANNEL, LOCAL
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.lists.groups import GroupChoice
-from bulletin.cli.lists.options import ONLY
+from bulletin.cli.lists.groups import TableChoice
+from bulletin.cli.lists.options import NAME_COLUMNS, ONLY
 from bulletin.cli.members import read_list_from_stdin
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.post_warnings import warn_if_archived
@@ -105,7 +105,7 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     ),
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=(YES, ONLY, members.KEEP_WEBHOOKS, moderation.DELETE_RECENT),
+    options=(YES, ONLY, NAME_COLUMNS, members.KEEP_WEBHOOKS, moderation.DELETE_RECENT),
     actions=moderation.CHANNEL_ACTIONS,
 )
 async def channel(
@@ -115,6 +115,7 @@ async def channel(
     *,
     yes: bool,
     only: Mapping[str, set[str]] | None,
+    columns: list[str] | None,
     keep_webhooks: bool,
     delete_recent: bool,
 ) -> None:
@@ -126,7 +127,7 @@ async def channel(
         await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
         return
     if change:
-        choice = GroupChoice(only or {})
+        choice = TableChoice(only or {}, columns or ())
         await moderation.apply_subcommand(
             client, channel, change, values, users, choice, keep_webhooks=keep_webhooks
         )

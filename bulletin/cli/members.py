@@ -7,7 +7,8 @@ from typing import Final
 import attrs
 
 from bulletin.cli.last_teacher import warn_before_leaving_staff
-from bulletin.cli.lists.groups import GroupChoice, review_groups
+from bulletin.cli.lists.groups import TableChoice, review_groups
+from bulletin.cli.lists.options import as_argument
 from bulletin.cli.lists.preview import notify_of_columns, notify_of_encodings
 from bulletin.cli.output import CommandContext, Printer, name_list, shown_name
 from bulletin.cli.parser import Argument, command
@@ -19,12 +20,12 @@ from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER, ROLE
-from bulletin.core.class_lists.groups import Group
+from bulletin.core.class_lists.groups import Choice, Group
 from bulletin.core.class_lists.rows import numbered_lines
 from bulletin.core.class_lists.table import SEPARATOR, ColumnUse
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.core.operations.directory import ClassListEntry, ClassListRead
+from bulletin.core.operations.directory import ClassListColumn, ClassListEntry, ClassListGroup, ClassListRead
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.replies import Noted, Webhook
 from bulletin.core.operations.settings import SetSetting
@@ -49,12 +50,12 @@ def read_list_from_stdin(show: Printer) -> str:
 
 
 async def resolve_people(
-    host: CommandContext, words: Sequence[str], *, removes: bool = False, choice: GroupChoice | None = None
+    host: CommandContext, words: Sequence[str], *, removes: bool = False, choice: TableChoice | None = None
 ) -> list[Person]:
     """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
     :param removes: whether these people will lose access, so that a table may list those who have left.
-    :param choice: the command's options for a table's groups, if it has any.
+    :param choice: the command's options for a table, if it has any.
     :raises Refused: a name is nobody's.
     :raises UserError: an entry is uncertain, or several are wrong.
     """
@@ -71,8 +72,11 @@ async def resolve_people(
         if user in people:
             entries.append(ClassListEntry(word, (user,)))
         else:
-            read = await board.preview_class_list(word, adding=not removes)
-            of_table = [Group(each.heading, each.value, each.rows, each.chosen) for each in read.groups]
+            named = choice.name_columns if choice else ()
+            read = await board.preview_class_list(word, adding=not removes, name_columns=named)
+            if read.name_columns:
+                raise _name_columns_error(read.name_columns, has_option=choice is not None)
+            of_table = list(map(_as_group, read.groups))
             notify_of_columns(host.show, ColumnUse(read.used, read.guessed, read.ignored), of_table)
             read = _choose_groups(host, read, of_table, choice)
             entries += _usable_entries(host, read, removes=removes)
@@ -86,16 +90,38 @@ async def resolve_people(
     return [people[user] for user in users if user in people]
 
 
+def _name_columns_error(columns: Sequence[ClassListColumn], *, has_option: bool) -> UserError:
+    likely = [each for each in columns if each.likely] or columns
+    template = (
+        N_(
+            "Nothing was changed, because it is unclear which columns hold the name: {headings}. "
+            "Add this option, with only those that do: --columns {option}"
+        )
+        if has_option
+        else N_(
+            "Nothing was changed, because it is unclear which columns hold the name: {headings}. "
+            "Give one name in each line, without other columns."
+        )
+    )
+    headings = ", ".join(f"{each.heading} ({each.example})" for each in columns)
+    option = ",".join(f"name={as_argument(each.heading)}" for each in likely)
+    return UserError(template, headings=headings, option=option)
+
+
+def _as_group(group: ClassListGroup) -> Group:
+    choice = Choice.IN if group.chosen else Choice.ASK if group.unknown else Choice.OUT
+    return Group(group.heading, group.value, group.rows, choice)
+
+
 def _choose_groups(
-    host: CommandContext, read: ClassListRead, groups: Sequence[Group], choice: GroupChoice | None
+    host: CommandContext, read: ClassListRead, groups: Sequence[Group], choice: TableChoice | None
 ) -> ClassListRead:
     """Print a class list's groups, and return it with only the chosen groups' entries."""
-    by_role = [each for each in read.left_out if each.groups]  # A row's first group is its role.
-    unchosen = (choice or GroupChoice()).left_out(groups, {each.groups[0] for each in by_role})
-    review_groups(host.show, groups, choice, unchosen)
-    rows = [*read.entries, *(attrs.evolve(each, status="") for each in by_role)]
+    review_groups(host.show, groups, choice)
+    unchosen = (choice or TableChoice()).left_out(groups)
+    rows = [*read.entries, *(attrs.evolve(each, status="") for each in read.left_out if each.groups)]
     entries = tuple(each for each in rows if unchosen.isdisjoint(each.groups))
-    left_out = tuple(each for each in read.left_out if not each.groups or each.groups[0] in unchosen)
+    left_out = tuple(each for each in read.left_out if not (each.groups and unchosen.isdisjoint(each.groups)))
     return attrs.evolve(read, entries=entries, left_out=left_out)
 
 
@@ -180,7 +206,7 @@ async def set_roles(
     channel: str,
     role: Value,
     words: Sequence[str],
-    choice: GroupChoice | None,
+    choice: TableChoice | None,
     *,
     keep_webhooks: bool = False,
 ) -> None:

@@ -5,8 +5,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
-from bulletin.cli.lists.groups import GroupChoice
-from bulletin.cli.lists.options import ONLY
+from bulletin.cli.lists.groups import TableChoice
+from bulletin.cli.lists.options import NAME_COLUMNS, ONLY
 from bulletin.cli.members import KEEP_WEBHOOKS, reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import YES, Action, CommandParser
@@ -112,10 +112,10 @@ _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 _OPTIONS_BY_SUBCOMMAND: Final = {
     **dict.fromkeys(("trash", "delete"), (YES.name,)),
-    **dict.fromkeys(("member", "moderator"), (ONLY.name, KEEP_WEBHOOKS.name)),
-    "owner": (ONLY.name,),
+    **dict.fromkeys(("member", "moderator"), (ONLY.name, NAME_COLUMNS.name, KEEP_WEBHOOKS.name)),
+    "owner": (ONLY.name, NAME_COLUMNS.name),
     **dict.fromkeys(("mute", "ban"), (DELETE_RECENT.name,)),
-    "remove": (DELETE_RECENT.name, KEEP_WEBHOOKS.name),
+    "remove": (ONLY.name, NAME_COLUMNS.name, DELETE_RECENT.name, KEEP_WEBHOOKS.name),
 }
 CHANNEL_ACTIONS: Final = tuple(
     Action(name, summary, arguments, _OPTIONS_BY_SUBCOMMAND.get(name, ()))
@@ -153,7 +153,7 @@ async def apply_subcommand(
     change: str,
     values: Mapping[str, str],
     users: Sequence[str],
-    choice: GroupChoice | None = None,
+    choice: TableChoice | None = None,
     *,
     keep_webhooks: bool = False,
 ) -> None:

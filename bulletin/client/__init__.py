@@ -59,7 +59,13 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.operations.bots import Bot
 from bulletin.core.operations.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
-from bulletin.core.operations.directory import ClassListEntry, ClassListGroup, ClassListRead, Profile
+from bulletin.core.operations.directory import (
+    ClassListColumn,
+    ClassListEntry,
+    ClassListGroup,
+    ClassListRead,
+    Profile,
+)
 from bulletin.core.operations.home import Home, Question, QuestionChannel
 from bulletin.core.operations.logins import Grant, GrantList
 from bulletin.core.operations.people_replies import About, Link, LinkChecked, Person
@@ -83,6 +89,7 @@ __all__ = [
     "Bot",
     "Caught",
     "Character",
+    "ClassListColumn",
     "ClassListEntry",
     "ClassListGroup",
     "ClassListRead",

@@ -1,6 +1,6 @@
 """The coroutines of `Board` that find people without listing the whole board."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from typing import Final
 
@@ -71,24 +71,34 @@ class DirectoryOperations(CommunityOperations):
             return []
         return list((await self._find(FindPeople(_LEVEL, self.user, called=name))).people)
 
-    async def read_class_list(self, text: str, *, adding: bool = False) -> list[ClassListEntry]:
+    async def read_class_list(
+        self, text: str, *, adding: bool = False, name_columns: Sequence[str] = ()
+    ) -> list[ClassListEntry]:
         """Return whom each entry of a class list may mean. It holds names, or a person in each row.
 
-        Pass ``adding=True`` if these people will get access. That omits guardians and ended enrolments.
+        Pass ``adding=True`` if these people will get access. That omits guardians, ended enrolments, and
+        the rows that an unknown word may set apart.
 
+        :param name_columns: the headings of the columns that hold the name, if they are not known ones.
         :raises Refused: the list has more than 5,000 people, or 768 KiB.
         """
-        return list((await self.preview_class_list(text, adding=adding)).entries)
+        return list((await self.preview_class_list(text, adding=adding, name_columns=name_columns)).entries)
 
-    async def preview_class_list(self, text: str, *, adding: bool = False) -> ClassListRead:
+    async def preview_class_list(
+        self, text: str, *, adding: bool = False, name_columns: Sequence[str] = ()
+    ) -> ClassListRead:
         """Like `read_class_list`, but also return the columns used, the rows left out, and their groups."""
         if not isinstance(text, str):
             raise wrong_type("the list as a str, with a person in each line", text)
+        if isinstance(name_columns, str):
+            raise wrong_type("name_columns as a list of headings", name_columns)
         if len(text.encode(errors="replace")) > CLASS_LIST_BYTES_MAX:
             raise Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG), "")
         if not text.strip():
             return ClassListRead((), ())
-        return await self.ask(ReadClassList(_LEVEL, self.user, text, adding), ClassListRead)
+        return await self.ask(
+            ReadClassList(_LEVEL, self.user, text, adding, tuple(name_columns)), ClassListRead
+        )
 
     async def partners(self) -> list[str]:
         """Return the users with whom this user has exchanged private messages, sorted."""

@@ -97,8 +97,9 @@ class LargeBoardTests(BrowserCase):
             "Zeca Reis;Trancado\nVitória Ramos;Férias",
         )
         self.wait_for("#new-message .chips li", ["Pedro Alves"])
-        for part in "unknown", "status", "inactive", "columns-read":
+        for part in "unknown", "inactive", "columns-read":
             ana.find(f"#new-message .report .{part}")
+        self.wait_for("#new-message .row-groups label:not(:has(:checked))", ["Férias (1)"])
         ana.find("#recipients").send_keys("u299", Keys.ENTER)
         self.wait_for("#new-message .chips li", ["Pedro Alves", "u299"])
         self.check_screen(ana, "large-board-picker")

@@ -192,6 +192,37 @@ class TermTests(BrowserCase):
         roster = self.write("marta", "space_members", space="9B")
         self.assertCountEqual(roster["members"], ["bia", "rui", "duda", "vera"])
 
+    def test_teacher_answers_two_questions_about_a_table_in_an_unknown_language(self):
+        teacher, chips = self.teacher, "#space-members .chips li"
+        self.write("root", "set", setting="politica", value="contas")
+        for user, name in ("bia", "Marie Dupont"), ("duda", "Claire Dupont"), ("rui", "Luc Martin"):
+            self.register(user)
+            self.write(user, "set", setting="apelido", value=name)
+        self.write("marta", "create_space", space="9B")
+        teacher.open("/#9B")
+        log_in(teacher)
+        click(teacher, "#space-open")
+
+        teacher.paste(
+            teacher.find("#space-members .picker input"),
+            "Nom;Prénom;Rôle;Date de sortie\nDupont;Marie;Élève;\nDupont;Claire;Mère;\nMartin;Luc;Élève;12/03/2026",
+        )
+        teacher.find(".name-columns input")
+        surname, first_name, *_ = teacher.find_all(".name-columns input")
+        self.check_screen(teacher, "picker-name-columns")
+        surname.click()
+        first_name.click()
+        click(teacher, ".name-columns button")
+        unticked = ".row-groups label:not(:has(:checked))"
+        wait_for_texts(teacher, unticked, ["Élève (2)", "Mère (1)", "(vazio) (2)", "(outros) (1)"])
+        wait_for_texts(teacher, chips, [])
+        self.check_screen(teacher, "picker-unknown-groups")
+        click(teacher, ".row-groups p button")
+        wait_for_texts(teacher, chips, ["Marie Dupont", "Claire Dupont", "Luc Martin"])
+        for box in teacher.find_all(".row-groups input")[1::2]:
+            box.click()
+        wait_for_texts(teacher, chips, ["Marie Dupont"])
+
     def create_classes(self):
         teacher = self.teacher
         teacher.open()

@@ -14,11 +14,12 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.lists import files, sheet_xml, workbook
 from bulletin.cli.lists.enrolments import Cause, EnrolmentReader
 from bulletin.cli.lists.exports import read_enrolments
-from bulletin.cli.lists.groups import GroupChoice
+from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.lists.leavers import read_leavers
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, ONLY, WORDS, Words
 from bulletin.core.board.settings import MEMBER, OWNER
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.groups import Choice
 from bulletin.core.class_lists.reader import read_class_list
 from bulletin.core.class_lists.status import Status
 from bulletin.i18n import Language, UserError
@@ -43,18 +44,20 @@ def enrolled(text, **given):
     return [row.user for row in rows if row.status is Status.ACTIVE]
 
 
-def chosen(text, adding=True):
-    entries = read_class_list(text, NameIndex.of(USERS), adding=adding).entries
+def chosen(text, adding=True, **given):
+    entries = read_class_list(text, NameIndex.of(USERS), adding=adding, **given).entries
     return [user for entry in entries for user in entry.users]
 
 
 class TableTests(SynchronousTestCase):
     def test_same_people_in_all_three_places_however_the_table_is_saved(self):
-        table = 'Espaço,Matrícula,Papel,Obs\n7A,20231001,Docente,"a\n""b"""\n,,,\n\n7A,20231002,Discente,\n'
+        table = (
+            'Espaço,Matrícula,Papel,Endereço\n7A,20231001,Docente,"a\n""b"""\n,,,\n\n7A,20231002,Discente,\n'
+        )
         for title, separator in product(("", "Alunos\n", "Alunos,,,\n\n", "Usuários,2027\n"), ",;\t|"):
             text = (title + table).replace(",", separator)
             self.assertEqual(
-                [chosen(text), enrolled(text), leavers(text, ignored="Obs")],
+                [chosen(text), enrolled(text), leavers(text, ignored="Endereço")],
                 [["20231001", "20231002"]] * 3,
                 text,
             )
@@ -87,10 +90,11 @@ class TableTests(SynchronousTestCase):
             ("Tarefa 1", "Concluído", "Não concluído", False),
         ):
             text = f"space,user,role,{heading}\n7A,ana,,{one}\n7A,bia,,{other}"
-            self.assertEqual(
-                [chosen(text), enrolled(text)], [["ana"] if is_status else ["ana", "bia"]] * 2, text
-            )
-            self.assertEqual(enrolled(text, columns="status=-"), ["ana", "bia"])
+            columns = read_class_list(text, NameIndex.of(USERS)).columns
+            self.assertEqual(columns.guessed, (heading,) * is_status, text)
+            if is_status:
+                self.assertEqual([chosen(text), enrolled(text)], [["ana"]] * 2, text)
+                self.assertEqual(enrolled(text, columns="status=-"), ["ana", "bia"])
 
     def test_class_list_reports_its_columns_and_whom_it_leaves_out(self):
         read = read_class_list("Login,Fase,Nota\nana,Ativa,7\nbia,Trancada,8", NameIndex.of(USERS))
@@ -116,7 +120,7 @@ class TableTests(SynchronousTestCase):
                 [chosen(text), enrolled(text), leavers(text)], [["ana"], ["ana"], ["ana", "bia"]]
             )
         self.assertEqual(chosen("user,role\nana,Aluno\nbia,Avó"), ["ana"])
-        self.assertEqual(chosen("user,role\nana,Engineer\nbia,Owner"), ["ana", "bia"])
+        self.assertEqual(chosen("user,role\nana,Engineer\nbia,Owner", is_team=True), ["ana", "bia"])
         self.assertEqual(chosen("user,role1,role2\nana,guest,student\nbia,guest,"), ["ana"])
 
     def test_unknown_role_is_left_out_of_a_schools_table_but_not_of_a_teams(self):
@@ -129,8 +133,11 @@ class TableTests(SynchronousTestCase):
             ("Manager Guest", ["ana"]),
         ):
             text = "user,Role\nana,{}\nbia,{}".format(*roles.split())
-            self.assertEqual([chosen(text), chosen(text, adding=False)], [expected, ["ana", "bia"]], roles)
-        self.assertEqual(chosen("space,user,role\n7A,ana,\n7A,bia,Mãe"), ["ana"])
+            self.assertEqual(
+                [chosen(text, is_team=True), chosen(text, adding=False)], [expected, ["ana", "bia"]], roles
+            )
+        self.assertEqual(chosen("space,user,role\n7A,ana,\n7A,bia,Mãe", is_team=True), [])
+        self.assertEqual(chosen("user,role\nana,Engineer\nbia,Owner"), ["bia"])
 
     def test_class_list_and_sync_agree_about_several_role_columns(self):
         for table in (
@@ -151,7 +158,7 @@ class TableTests(SynchronousTestCase):
             ("role1", "56", []),
             ("role_id", "37", []),
             ("ROLE", "SU", []),
-            ("role1", "55", ["ana", "bia"]),
+            ("role1", "55", []),
             ("type1", "12", ["ana", "bia"]),
             ("type1", "14", ["ana"]),
         ):
@@ -190,23 +197,89 @@ class GroupTests(SynchronousTestCase):
     def test_known_words_decide_which_groups_are_chosen_at_first(self):
         for heading, cells, expected in (
             ("Perfil", "Aluno/ALUNO/Responsável/Professor", "+Aluno:2 -Responsável:1 +Professor:1"),
-            ("Tipo", "Aluna/Mãe/", "+Aluna:1 -Mãe:1 +:1"),
-            ("Perfil", "Alunos/Responsável", "+Alunos:1 -Responsável:1"),
-            ("Vínculo", "Titular/Titular/Dependente", "+Titular:2 +Dependente:1"),
-            ("Role", "Students/Students/Teacher/Guardian", "+Students:2 +Teacher:1 -Guardian:1"),
-            ("Role", "Students/Parents/Parents/Teacher", "-Parents:2 -Students:1 +Teacher:1"),
-            ("Role", "Teacher/Teacher/Secretary", "+Teacher:2 -Secretary:1"),
-            ("Role", "Student/Mother/Mother", "-Mother:2 +Student:1"),
-            ("Access", "Member/Admin/Admin", "+Admin:2 +Member:1"),
-            ("Allergies", "none/none/nuts", "+none:2 +nuts:1"),
+            ("Tipo", "Aluna/Mãe/", "+Aluna:1 ?Mãe:1 ?:1"),
+            ("Perfil", "Alunos/Responsável", "?Alunos:1 -Responsável:1"),
+            ("Vínculo", "Titular/Titular/Dependente", "?Titular:2 ?Dependente:1"),
+            ("Role", "Students/Students/Teacher/Guardian", "?Students:2 +Teacher:1 -Guardian:1"),
+            ("Role", "Students/Parents/Parents/Teacher", "?Parents:2 ?Students:1 +Teacher:1"),
+            ("Role", "Teacher/Teacher/Secretary", "+Teacher:2 ?Secretary:1"),
+            ("Role", "Student/Mother/Mother", "?Mother:2 +Student:1"),
+            ("Role", "Mère/Mère", "?Mère:2"),
+            ("Status", "active/abgemeldet/", "+active:1 ?abgemeldet:1 +:1"),
+            ("Status", "/angemeldet", "?:1 ?angemeldet:1"),
+            ("Access", "Member/Admin/Admin", "?Admin:2 ?Member:1"),
+            ("Allergies", "none/none/nuts", "?none:2 ?nuts:1"),
             ("Contact", "Parent/Parent/Guardian", "+Parent:2 +Guardian:1"),
+            ("Lien", "//Parent", "+:2 -Parent:1"),
             ("Perfil,Situação", "Aluno,Ativo/Aluno,Trancado", "+Aluno:1"),
+            ("Turma", "7A/7A/7B/", "+7A:2 +7B:1 +:1"),
+            ("Turma", "7A/7A/Sortie", "?7A:2 ?Sortie:1"),
+            ("Turma", "X/X/", "?X:2 ?:1"),
+            ("Aktiv", "1/0", "?1:1 ?0:1"),
+            ("Austritt", "//1.2.2027/3.4.2027", "?:2 ?...:2"),
+            ("Austritt", "1.1.1900/1.1.1900/1.1.1900/3.4.2027/4.4.2027/5.4.2027", "?1.1.1900:3 ?...:3"),
+            ("Geboren", "1.2.2015/1.2.2015/3.4.2015", ""),
+            ("Mutter", "Eva Kern/Ute Lang", ""),
+            ("Role,Kind", "Student,/Student,/Guardian,u0", "+Student:2 -Guardian:1 +:2 -u0:1"),
+            ("Role,Statut", "Student,Sorti/Guardian,Actif", "+Student:1 -Guardian:1 ?Sorti:1 -Actif:1"),
             ("Nota", "7/8/9", ""),
             ("Escola", "A/A/A", ""),
         ):
-            groups = self.read(heading, cells).groups
-            shown = (f"{'+' if each.is_chosen else '-'}{each.value}:{each.rows}" for each in groups)
+            signs = {Choice.IN: "+", Choice.OUT: "-", Choice.ASK: "?"}
+            shown = (
+                f"{signs[each.choice]}{each.value}:{each.rows}" for each in self.read(heading, cells).groups
+            )
             self.assertEqual(" ".join(shown), expected)
+
+    def test_unknown_word_is_asked_about_among_any_number_of_columns_and_groups(self):
+        headings = ",".join(f"Q{letter}" for letter in "abcdefgh")
+        groups = self.read(headings, "p,p,p,p,p,p,p,p/q,q,q,q,q,q,q,q").groups
+        self.assertEqual(len({each.heading for each in groups}), 8)
+        for heading, count in product(("Role", "Status", "Lien"), (20, 200)):
+            read = self.read(heading, "/".join(["Élève"] * count + [f"mère de u{i}" for i in range(count)]))
+            self.assertEqual((read.entries, read.groups[0].choice), ([], Choice.ASK))
+            self.assertEqual(sum(bool(each.groups) for each in read.left_out), 2 * count)
+            self.assertIn(("Élève", count), [(each.value, each.rows) for each in read.groups])
+
+    def test_other_columns_of_the_documented_exports_ask_nothing(self):
+        for known, row, others in (
+            (
+                "course_id,user_id,role",
+                "7A,{},student",
+                (
+                    "root_account,start_date,user_integration_id,section_id,associated_user_id,notify,"
+                    "limit_section_privileges,canvas_course_id,canvas_user_id,created_by_sis"
+                ),
+            ),
+            (
+                "classSourcedId,userSourcedId,role",
+                "7A,{},student",
+                "sourcedId,dateLastModified,schoolSourcedId,primary,beginDate,metadata.source",
+            ),
+            (
+                "EXTERNAL_COURSE_KEY,EXTERNAL_PERSON_KEY,ROLE",
+                "7A,{},Student",
+                "DATA_SOURCE_KEY,NEW_DATA_SOURCE_KEY,ROSTER_IND,RECEIVE_EMAIL_IND,ENROLLMENT_DATE",
+            ),
+            (
+                "course1,username,role1",
+                "7A,{},student",
+                (
+                    "password,firstname,lastname,email,idnumber,group1,cohort1,enrolperiod1,auth,lang,timezone,"
+                    "maildisplay,profile_field_house,starttime,endtime"
+                ),
+            ),
+            (
+                "Diário,Matrícula,Papel",
+                "7A,{},Discente",
+                "Nome,Ano Letivo,Período Letivo,Ano/Período,Média Final,Nota 1,Faltas,Modalidade,Nível",
+            ),
+        ):
+            rows = (
+                row.format(user) + f",{cell}" * len(others.split(","))
+                for user, cell in (("ana", "true"), ("bia", "false"), ("1", ""))
+            )
+            self.assertEqual(enrolled("\n".join([f"{known},{others}", *rows])), ["ana", "bia", "1"], known)
 
     def test_only_a_row_that_a_choice_may_admit_has_groups(self):
         read = self.read("Turma,Role,Status", "7A,Aluno,/7B,Mãe,/7B,Aluno,Trancado/7B,Aluno,")
@@ -216,8 +289,8 @@ class GroupTests(SynchronousTestCase):
     def test_sync_neither_enrols_nor_removes_a_group_that_is_left_out(self):
         text = "space,user,role,Perfil\n7A,ana,,Aluno\n7A,bia,,Responsável"
         for choice, statuses in (
-            (GroupChoice(), [Status.ACTIVE, Status.ACTIVE]),
-            (GroupChoice(ONLY.kind.parse("Perfil=Responsável")), [Status.UNKNOWN, Status.ACTIVE]),
+            (TableChoice(), [Status.ACTIVE, Status.UNKNOWN]),
+            (TableChoice(ONLY.kind.parse("Perfil=Responsável")), [Status.UNKNOWN, Status.ACTIVE]),
         ):
             self.assertEqual([row.status for row in EnrolmentReader(choice=choice).read(text).rows], statuses)
 

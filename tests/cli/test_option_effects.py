@@ -48,15 +48,16 @@ channels [--local]
 users [--local]
 create [--private] [--announcements] [--threads] novo
 channel [--yes] extra delete
-channel [--only role=aluno] extra member -
+channel [--only role=aluno] [--columns name=next] extra member -
 channel [--keep-webhooks] 7A remove bia
 space list [--all]
 space remove [--dry-run] [--keep-webhooks] 7A bia
+space remove [--only role=aluno] [--columns name=next] 7A -
 space deny-invites [--dry-run] bia
-space member [--keep-webhooks] [--dry-run] [--only role=aluno] 7A -
-space moderator [--keep-webhooks] [--dry-run] [--only role=aluno] 7A -
-space owner [--dry-run] [--only role=aluno] 7A -
-space allow-invites [--dry-run] [--only role=aluno] -
+space member [--keep-webhooks] [--dry-run] [--only role=aluno] [--columns name=next] 7A -
+space moderator [--keep-webhooks] [--dry-run] [--only role=aluno] [--columns name=next] 7A -
+space owner [--dry-run] [--only role=aluno] [--columns name=next] 7A -
+space allow-invites [--dry-run] [--only role=aluno] [--columns name=next] -
 space link [--days 2] [--replace] 7A
 space add-channel [--announcements] [--threads] 7A novo
 space move-in [--dry-run] [--yes] 7A extra
@@ -85,8 +86,8 @@ users [--latest-space]
 users [--keep-webhooks] bia remove
 users [--yes] bia erase
 users [--names-from people.csv] remove
-users --names-from people.csv [--columns user=friend] [--ignore-columns next,friend] erase
-users --names-from people.csv --ignore-columns next,friend [--skip-lines 2] [--dry-run] [--yes] erase
+users --names-from people.csv [--columns user=parent_name] [--ignore-columns next,parent_name] erase
+users --names-from people.csv --ignore-columns next,parent_name [--skip-lines 2] [--dry-run] [--yes] erase
 contact [--yes] classmates
 sso setup [--label a] [--admit a=b] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
 sso optional [--label a] [--admit a=b] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
@@ -107,7 +108,7 @@ TESTED_ELSEWHERE = re.compile(
 )
 """These act on files or other processes, after a successful write, or only on rare data."""
 
-PEOPLE = "space,user,role,next,friend\n7A,bia,aluno,8B,Çé\n7A,Çé,teacher,8B,bia\n"
+PEOPLE = "space,user,role,next,parent_name\n7A,bia,aluno,8B,Çé\n7A,Çé,teacher,8B,bia\n"
 
 OPTION = re.compile(r"\[(.*?)\]")
 

@@ -14,7 +14,15 @@ from bulletin.cli.lists.enrolments import Enrolment, EnrolmentReader
 from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.output import Printer
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
-from bulletin.core.board.settings import AUDIT_LOG, LINKED_IDENTITY, OWNER, PROVIDER, SPACE_RESET
+from bulletin.core.board.settings import (
+    AUDIT_LOG,
+    LINKED_IDENTITY,
+    OWNER,
+    PROVIDER,
+    PURPOSE,
+    SPACE_RESET,
+    TEAM,
+)
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.space_replies import Space, SpaceList
@@ -60,7 +68,7 @@ class SpaceTests(SpaceCase):
             self.run_as("caio", "publish 7A/conversa oi", status=status)
 
     def test_class_list_demotes_nobody_even_if_it_chooses_only_the_teacher(self):
-        lists = "user,role\nana,Teacher\nbia,Students", "user\nana", "ana\nana", "ana,bia"
+        lists = "user,role\nana,Teacher\nbia,Student", "user\nana", "ana\nana", "ana,bia"
         for line in (
             "space member 7A",
             "space moderator 7A",
@@ -173,6 +181,31 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"space member 7A {option}", table)
             self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
             self.run_as("ana", "space remove 7A bia")
+
+    def test_list_in_an_unknown_language_takes_two_options(self):
+        self.run_as("bia", "name 'Marie Dupont'")
+        self.run_as("caio", "name 'Luc Martin'")
+        self.run_as("ana", "create --private lab")
+        table, columns = "Nom;Prénom;Statut\nDupont;Marie;1\nMartin;Luc;2", "--columns name=Nom,name=Prénom"
+        for line, only, members in (
+            ("space member 7A", "Statut=1", ["ana", "bia"]),
+            ("channel 7A member", "Statut=2", ["ana", "bia", "caio"]),
+            ("space remove 7A", "Statut=2", ["ana", "bia"]),
+            ("channel 7A remove", "Statut=1", ["ana"]),
+        ):
+            self.run_as("ana", line, table, status=1)
+            self.assertIn(columns, self.screen.stderr_lines[-1])
+            self.run_as("ana", f"{line} {columns}", table, status=1)
+            self.assertIn("--only Statut=1,Statut=2", self.screen.stderr_lines[-1])
+            self.run_as("ana", f"{line} {columns} --only {only}", table)
+            self.assertEqual(sorted(self.roster("7A")), members)
+
+    def test_unknown_role_stops_a_command_except_on_a_teams_board(self):
+        table = "user,Role\nbia,Engineer\ncaio,Manager"
+        self.run_as("ana", "space member 7A", table, status=1)
+        self.board.configure(PURPOSE, TEAM)
+        self.run_as("ana", "space member 7A", table)
+        self.assertEqual(list(self.roster("7A")), ["ana", "bia", "caio"])
 
     def test_doubtful_groups_stop_a_command_that_cannot_choose(self):
         self.run_as("ana", "group", "user,Perfil\nbia,Aluno\ncaio,Mãe", status=1)
@@ -320,12 +353,26 @@ class SyncTests(SpaceCase):
         self.assertIn("Windows-1252", "".join(self.screen.stderr_lines))
 
     def test_doubtful_group_stops_it_despite_yes(self):
-        sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Responsável", header="space,user,role,Perfil")
+        sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Avó", header="space,user,role,Perfil")
         sync(status=1)
         (option,) = re.findall(r"--only \S+", self.screen.stderr_lines[-1])
         self.assertEqual(self.records("ana", "space list --all"), [])
         sync(f"--yes {option}")
         self.assertEqual(self.roster("7A"), {"bia": "member"})
+
+    def test_unknown_word_neither_enrols_nor_removes(self):
+        self.sync("7A,bia,member 7A,caio,member")
+        for heading, cells, only in (
+            ("Statut", ("Inscrit", "Sorti"), "Inscrit"),
+            ("Austritt", ("", "1.2.2027"), ""),
+        ):
+            rows = "7A,bia,,{0} 7A,caio,,{1} 7B,bia,,{0} 7B,caio,,{1}".format(*cells)
+            sync = partial(self.sync, header=f"space,user,role,{heading}")
+            sync(rows, "--yes --remove-missing", status=1)
+            self.assertIn(f"--only {heading}=", self.screen.stderr_lines[-1])
+            sync(rows, f"--yes --remove-missing --only {heading}={only}")
+            self.assertEqual([list(self.roster(each)) for each in ("7A", "7B")], [["bia", "caio"], ["bia"]])
+            sync(rows.split()[0], f"--yes --only {heading}={only}")  # a script's later file
 
     def test_group_whose_rows_enrol_nobody_is_no_doubt(self):
         self.sync("7A,bia,student,Aluno 7A,caio,observer,Responsável", header="space,user,role,Perfil")

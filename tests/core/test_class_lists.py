@@ -196,6 +196,11 @@ class ClassListTests(SynchronousTestCase):
                 read(f"{name}\n{other}", {"x": name}), [Entry(name, ["x"], False), Entry(other, [], True)]
             )
 
+    def test_any_of_a_names_accents_may_be_missing(self):
+        for name in "IBAÑEZ ROLDAN, LUCIA", "IBANEZ ROLDAN, LUCIA", "Lucia Ibánez Roldán":
+            self.assertEqual(chosen(name, {"li": "Lucía Ibáñez Roldán"}), ["li"])
+        self.assertEqual(chosen("Thuý Hương\nThủy Hường", {"th": "Thủy Hương"}), [None, None])
+
     def test_suggestion_is_for_the_student(self):
         self.assertEqual(
             read("Pedro\tAlves\tmanhã\nBeatriz\tVieira\ttarde"),
@@ -223,3 +228,72 @@ class ClassListTests(SynchronousTestCase):
         self.assertEqual(chosen("pa\n" * ENTRIES_MAX), ["pa"] * ENTRIES_MAX)
         for separator in "\n,":
             self.assertRaises(ListTooLong, read, f"pa{separator}" * (ENTRIES_MAX + 1))
+
+
+SCHOOL = {
+    "marie": "Marie Dupont", "luc": "Luc Martin", "luc2": "Luc Martin (5B)", "claire": "Claire Dupont",
+    "jp": "Jean Pierre", "as": "Anne Sophie", "jp.roux": "Jean Pierre Roux", "lea": "Léa Petit",
+}  # fmt: skip
+
+
+class UnknownLanguageTests(SynchronousTestCase):
+    def read(self, text, *name_columns):
+        return read_class_list(text, NameIndex.of(SCHOOL), adding=True, name_columns=name_columns)
+
+    def added(self, text, *name_columns, ticked=()):
+        """Return who is added once the user has also ticked some groups."""
+        read = self.read(text, *name_columns)
+        self.assertEqual(read.name_columns, [], text)
+        on = {i for i, each in enumerate(read.groups) if each.is_chosen or each.value in ticked}
+        rows = [*read.entries, *(each for each in read.left_out if each.groups)]
+        return [each.users[0] for each in rows if len(each.users) == 1 and on >= set(each.groups)]
+
+    def test_two_answers_add_the_right_people_and_fewer_add_nobody(self):
+        rows = "Dupont;Marie;{0}\nDupont;Claire;{1}\nRoux;Jean Pierre;{0}\nPetit;Léa;{1}\nNoir;Zoé;{0}"
+        for header, names in (
+            ("Nom;Prénom;Statut\n", ("Nom", "Prénom")),
+            ("Liste des élèves;;\n\nNom;Prénom;Rôle\n", ("Nom", "Prénom")),
+            ("Nachname;Name;Status\n", ("Nachname", "Name")),
+            ("Name;Vorname;\n", ("Name", "Vorname")),
+            ("", ("#1", "#2")),
+        ):
+            for cells in ("Élève", "Mère"), ("", "12/03/2027"), ("X", ""), ("aktiv", "abgemeldet"):
+                text = header + rows.format(*cells)
+                first = self.read(text)
+                self.assertEqual([each for each in first.entries if each.users], [], text)
+                likely = tuple(each.heading for each in first.name_columns if each.is_likely)
+                self.assertEqual(likely, names, text)
+                self.assertEqual(self.added(text, *names), [], text)
+                self.assertEqual(self.added(text, *names, ticked=cells[:1]), ["marie", "jp.roux"], text)
+
+    def test_first_names_choose_no_stranger_beside_an_unknown_column(self):
+        for text in "Famille;Name\nRoux;Jean Pierre", "Famille;Name\nBlanc;Anne Sophie":
+            read = self.read(text)
+            self.assertEqual((read.entries[0].users, len(read.name_columns)), ([], 2))
+        self.assertEqual(self.added("Famille;Name\nBlanc;Anne Sophie", "Famille", "Name"), [])
+        self.assertEqual(self.added("Ville;Name\nLyon;Anne Sophie", "name"), ["as"])
+
+    def test_guardians_name_or_address_is_not_taken_for_the_pupils(self):
+        text = "Élève;Responsable;Email\nDUPONT Marie;DUPONT Claire;claire@example.org\nPETIT Léa;PETIT Al;a@x.org"
+        self.assertEqual([each.users for each in self.read(text).entries], [[], []])
+        self.assertEqual(self.added(text, "Élève"), ["lea"])
+
+    def test_user_name_or_address_tells_namesakes_apart(self):
+        text = (
+            "Nom;Prénom;Identifiant;Courriel\nMartin;Luc;luc2;luc2@example.org\nPetit;Léa;lea;lea@example.org"
+        )
+        self.assertEqual(self.added(text, "Nom", "Prénom"), ["lea"])
+        for columns in ("Nom", "Prénom", "Identifiant"), ("Nom", "Prénom", "Courriel"), ("Identifiant",):
+            self.assertEqual(self.added(text, *columns), ["luc2", "lea"], columns)
+
+    def test_nothing_is_asked_if_the_rows_leave_no_doubt(self):
+        for text in (
+            "Nom;Prénom\nDupont;Marie\nPetit;Léa",
+            "Élève\nMarie Dupont\nLéa Petit",
+            "Nom;Prénom;Login\nDupont;Marie;marie\nPetit;Léa;lea\nNoir;Zoé;zoe",
+        ):
+            self.assertEqual(self.added(text), ["marie", "lea"], text)
+
+    def test_misspelled_heading_is_asked_for_again(self):
+        read = self.read("Nom;Prénom;Classe\nRoux;Jean Pierre;5A", "Nmo", "Prénom")
+        self.assertEqual((read.entries[0].users, len(read.name_columns)), ([], 3))

@@ -10,6 +10,5 @@
     enrolments             the rows of ``space sync``
     exports                joins the files of OneRoster, Microsoft SDS and Canvas
     leavers                the names of ``user --names-from``
-    descriptive_columns    which other columns such a list may have
     odd_rows               subtitles and footers, which are no person
 """

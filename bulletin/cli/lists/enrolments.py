@@ -5,21 +5,25 @@ everybody whom it could mean.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Container, Mapping, Sequence
 from enum import StrEnum, auto
 from functools import lru_cache
-from itertools import zip_longest
 from typing import Final, NamedTuple
 
 import attrs
 
 from bulletin.cli.lists.files import check_shape
-from bulletin.cli.lists.groups import GroupChoice
+from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.lists.odd_rows import totals
 from bulletin.cli.lists.options import ROLES, Words, as_argument
 from bulletin.core.board.text import validation
 from bulletin.core.class_lists.end_dates import has_passed
-from bulletin.core.class_lists.groups import Group, join_columns, sort_by_other_columns
+from bulletin.core.class_lists.groups import (
+    Group,
+    join_columns,
+    sort_by_other_columns,
+    without_idle_questions,
+)
 from bulletin.core.class_lists.headings import NO_COLUMN, Column, Header
 from bulletin.core.class_lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
 from bulletin.core.class_lists.rows import Row, keyword
@@ -88,7 +92,6 @@ class Enrolments:
     :param titles: by the name of the space.
     :param is_delta: whether the export declares that it has only changes.
     :param footers: the file and line of each row that only counts the others.
-    :param active_groups: the groups with a row that enrols somebody.
     """
 
     rows: list[Enrolment] = attrs.Factory(list)
@@ -99,7 +102,6 @@ class Enrolments:
     is_delta: bool = False
     footers: list[str] = attrs.Factory(list)
     groups: list[Group] = attrs.Factory(list)
-    active_groups: set[Group] = attrs.Factory(set)
 
 
 class Record(NamedTuple):
@@ -107,6 +109,14 @@ class Record(NamedTuple):
 
     text: str = ""
     verdict: Verdict = Verdict()
+
+
+class _Listed(NamedTuple):
+    """The cells and the status of one of a row's enrolments."""
+
+    row: Row
+    cells: dict[Column, str]
+    verdict: Verdict
 
 
 @lru_cache(maxsize=2**16)
@@ -128,7 +138,7 @@ class EnrolmentReader:
     named: Mapping[Column, str] = attrs.Factory(dict)
     words: Words = attrs.Factory(Words)
     today: str = ""
-    choice: GroupChoice = attrs.Factory(GroupChoice)
+    choice: TableChoice = attrs.Factory(TableChoice)
     file: str = ""
     role: str = ""
     users: Mapping[str, Record] | None = None
@@ -151,28 +161,39 @@ class EnrolmentReader:
             table.rows.remove(row)
             result.footers.append(self._place(row))
         used = {index for each in courses.values() for index in each.values()}
-        result.groups, groups_of_rows = join_columns(sort_by_other_columns(table, table.rows, used))
-        left_out = self.choice.left_out(result.groups)
-        for row, of_row in zip_longest(table.rows, groups_of_rows):
+        listed = []
+        for row in table.rows:
             check_shape(table, row)
-            groups = {position: result.groups[position] for position in of_row or ()}
-            doubts = [
-                Doubt(Cause.GROUP, each.value, each.heading) for i, each in groups.items() if i in left_out
-            ]
             for course, positions in courses.items():
                 cells = {kind: tidy(row.cell(index)) for kind, index in positions.items()}
                 if cells[Column.SPACE] or not course:
-                    verdict = table.verdict(row, statuses[course])
-                    enrolment = self._enrolment(
-                        row, cells, verdict, is_canvas=is_canvas, unchosen=doubts[-1] if doubts else None
-                    )
-                    result.rows.append(self._checked(row, enrolment))
-                    if enrolment.status is Status.ACTIVE:
-                        result.active_groups.update(groups.values())
+                    listed.append(_Listed(row, cells, table.verdict(row, statuses[course])))
+        result.groups, unchosen = self._sort(table, listed, used)
+        for row, cells, verdict in listed:
+            enrolment = self._enrolment(
+                row, cells, verdict, is_canvas=is_canvas, unchosen=unchosen.get(row.line)
+            )
+            result.rows.append(self._checked(row, enrolment))
         result.columns[self.file] = table.column_use(used)
         if self.users is None and user not in header.find(Column.USER, Column.STUDENT_NUMBER):
             result.id_heading = table.heading(user)
         return result
+
+    def _sort(
+        self, table: Table, listed: Sequence[_Listed], used: Container[int]
+    ) -> tuple[list[Group], dict[int, Doubt]]:
+        """Return the groups of the active rows, and by its line a group that leaves a row out."""
+        active = [each for each in listed if each.verdict.status is Status.ACTIVE]
+        rows = list({each.row.line: each.row for each in active}.values())
+        insiders = {each.row.line for each in active if self._role(each.cells)[1] != OUTSIDER}
+        outsiders = [position for position, row in enumerate(rows) if row.line not in insiders]
+        columns = sort_by_other_columns(table, rows, used, wanted=self.choice.only)
+        groups, positions = join_columns(without_idle_questions(columns, outsiders))
+        doubts = {
+            i: Doubt(Cause.GROUP, groups[i].value, groups[i].heading) for i in self.choice.left_out(groups)
+        }
+        of_rows = zip(rows, positions, strict=False)
+        return groups, {row.line: doubts[i] for row, of_row in of_rows for i in of_row if i in doubts}
 
     def _place(self, row: Row) -> str:
         return f"{self.file}:{row.line}".removeprefix(":")

@@ -98,7 +98,6 @@ class _Export:
             part = reader.read(text)
         self._result.rows += part.rows
         self._result.groups += part.groups
-        self._result.active_groups |= part.active_groups
         self._result.footers += part.footers
         self._result.columns |= part.columns
         self._result.id_heading = self._result.id_heading or part.id_heading

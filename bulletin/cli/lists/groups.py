@@ -1,16 +1,16 @@
 """Chooses among the groups of a table's rows, and prints the choice.
 
-A command doesn't apply the web UI's default choice, which is a guess. If that would choose other people, the
-command stops until ``--only`` decides. So a preview, the real run and a script all choose the same people.
+Known words choose as in the web UI. Where that would ask the user, a command stops until ``--only`` decides.
+So a preview, the real run and a script all choose the same people.
 """
 
-from collections.abc import Collection, Container, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
 from bulletin.cli.lists.options import as_argument
 from bulletin.cli.output import Printer
-from bulletin.core.class_lists.groups import Group
+from bulletin.core.class_lists.groups import OTHERS, Choice, Group
 from bulletin.core.class_lists.rows import keyword
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
@@ -18,35 +18,34 @@ from bulletin.i18n import UserError
 _NO_GROUPS: Final = N_(
     "Nothing was changed, because --only matches no group under '{heading}'. Correct it, or remove it."
 )
-_DOUBTFUL: Final = N_(
-    "Nothing was changed, because these may be the wrong groups. To take those that the web UI would, "
-    "add --only {option}"
+_UNKNOWN: Final = N_(
+    "Nothing was changed, because unknown words sort the rows under these headings: {headings}. "
+    "Add this option, with only the groups that you mean: --only {option}"
 )
-_DOUBTFUL_WITHOUT_OPTION: Final = N_(
-    "Nothing was changed, because these may be the wrong groups. "
-    "Keep only the rows to add, and delete these columns: {headings}"
+_UNKNOWN_WITHOUT_OPTION: Final = N_(
+    "Nothing was changed, because unknown words sort the rows under these headings: {headings}. "
+    "Keep only the rows that you mean, and delete those columns."
 )
 
 
-class GroupChoice(NamedTuple):
-    """The options with which the user chose among a table's groups.
+class TableChoice(NamedTuple):
+    """The options with which the user answered the questions about a table.
 
     :param only: the value of ``--only``: the keywords of the chosen groups, by that of their heading.
+    :param name_columns: the headings that a class list's ``--columns`` names.
     """
 
     only: Mapping[str, Collection[str]] = {}
+    name_columns: Sequence[str] = ()
 
-    def left_out(self, groups: Sequence[Group], withheld: Container[int] = ()) -> set[int]:
-        """Return the positions of the groups that are not chosen.
+    def left_out(self, groups: Sequence[Group]) -> set[int]:
+        """Return the positions of the groups that are not chosen."""
 
-        :param withheld: the positions of the roles that add nobody, unless ``--only`` names their column.
-        """
-
-        def is_left_out(position: int, group: Group) -> bool:
+        def is_chosen(group: Group) -> bool:
             chosen = self.only.get(keyword(group.heading))
-            return position in withheld if chosen is None else keyword(group.value) not in chosen
+            return group.is_chosen if chosen is None else keyword(group.value) in chosen
 
-        return {position for position, group in enumerate(groups) if is_left_out(position, group)}
+        return {position for position, group in enumerate(groups) if not is_chosen(group)}
 
     def check(self, groups: Sequence[Group]) -> None:
         """Refuse a misspelled ``--only``. One group may be absent, since a script's file changes."""
@@ -55,46 +54,45 @@ class GroupChoice(NamedTuple):
                 raise UserError(_NO_GROUPS, heading=heading)
 
 
-def review_groups(
-    show: Printer,
-    groups: Sequence[Group],
-    choice: GroupChoice | None,
-    left_out: Container[int],
-    idle: Container[Group] = (),
-) -> None:
+def review_groups(show: Printer, groups: Sequence[Group], choice: TableChoice | None) -> None:
     """Print each column's groups, and how to choose others.
 
     :param choice: None if the command has no options for that.
-    :param idle: the groups whose rows add nobody anyway.
-    :raises UserError: the board suggests other groups.
+    :raises UserError: a group is unknown, and the user has not chosen in its column.
     """
-    empty = show.translate(N_("(empty)"))
-    for heading, of_column in groupby(range(len(groups)), lambda position: groups[position].heading):
-        positions = list(of_column)
-        for is_left_out, template in (
-            (False, N_("Included under {heading}: {groups}")),
-            (True, N_("Left out under {heading}: {groups}")),
+    only, left_out = (choice or TableChoice()).only, (choice or TableChoice()).left_out(groups)
+    labels = {"": show.translate(N_("(empty)")), OTHERS: show.translate(N_("(other)"))}
+    unknown = [each for each in groups if each.choice is Choice.ASK and keyword(each.heading) not in only]
+    for heading, of_column in groupby(enumerate(groups), lambda each: each[1].heading):
+        column = list(of_column)
+        for template, found in (
+            (N_("Included under {heading}: {groups}"), [each for i, each in column if i not in left_out]),
+            (N_("Unknown under {heading}: {groups}"), [each for _, each in column if each in unknown]),
+            (
+                N_("Left out under {heading}: {groups}"),
+                [each for i, each in column if i in left_out and each not in unknown],
+            ),
         ):
-            if found := [groups[each] for each in positions if (each in left_out) == is_left_out]:
-                counts = ", ".join(f"{each.value or empty} ({each.rows})" for each in found)
+            if counts := ", ".join(f"{labels.get(each.value, each.value)} ({each.rows})" for each in found):
                 show.notice(template, heading=heading, groups=counts)
-    only = choice.only if choice else {}
-    doubtful = {
-        group.heading
-        for position, group in enumerate(groups)
-        if group.is_chosen == (position in left_out)
-        and keyword(group.heading) not in only
-        and group not in idle
-    }
-    if doubtful:
-        option = _as_option(each for each in groups if each.is_chosen and each.heading in doubtful)
-        headings = ", ".join(sorted(doubtful))
-        raise UserError(_DOUBTFUL if choice else _DOUBTFUL_WITHOUT_OPTION, option=option, headings=headings)
+    if headings := list(dict.fromkeys(each.heading for each in unknown)):
+        option = _as_option(_proposal(groups, headings))
+        raise UserError(
+            _UNKNOWN if choice else _UNKNOWN_WITHOUT_OPTION, option=option, headings=", ".join(headings)
+        )
     if groups and choice and not only:
         show.notice(
             N_("To choose the groups yourself, list them as in --only {option}"),
             option=_as_option(groups[:1]),
         )
+
+
+def _proposal(groups: Sequence[Group], headings: Iterable[str]) -> Iterator[Group]:
+    """Yield the groups to print. A column's unknown ones are among them unless its largest is the class."""
+    for heading in headings:
+        column = [each for each in groups if each.heading == heading]
+        proposed = (Choice.IN,) if column[0].is_chosen else (Choice.IN, Choice.ASK)
+        yield from (each for each in column if each.choice in proposed)
 
 
 def _as_option(groups: Iterable[Group]) -> str:

@@ -4,17 +4,17 @@ import re
 from collections.abc import Collection, Container, Mapping
 from typing import Final, NamedTuple
 
-from bulletin.cli.lists.descriptive_columns import (
+from bulletin.cli.lists.files import check_shape
+from bulletin.cli.lists.odd_rows import interruptions
+from bulletin.cli.lists.options import Words, as_argument
+from bulletin.core.class_lists.descriptive_columns import (
     has_descriptive_cells,
     has_descriptive_heading,
     has_partial_status,
     has_selecting_cells,
     mixes_codes_and_words,
 )
-from bulletin.cli.lists.files import check_shape
-from bulletin.cli.lists.odd_rows import interruptions
-from bulletin.cli.lists.options import Words, as_argument
-from bulletin.core.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.class_lists.headings import FLAGS, NO_LINE, Column, Header, numbered_header
 from bulletin.core.class_lists.rows import Row, keyword, split_rows
 from bulletin.core.class_lists.status import Scope, Status
 from bulletin.core.class_lists.table import ColumnUse, Table, split_table
@@ -25,7 +25,6 @@ from bulletin.transport.endpoints import quote_input
 
 _IDENTIFIERS: Final = Column.STUDENT_NUMBER, Column.EMAIL, Column.USER_ID
 _ROW_NUMBER: Final = re.compile(r"\d{1,4}")
-_NO_LINE: Final = 0
 _LINES_SHOWN_MAX: Final = 20
 _STILL_THERE: Final = N_(
     "Nothing was changed. In line {line}, {given} under {heading} does not say that the person has left. "
@@ -96,7 +95,7 @@ def read_leavers(
     skipped = header.ignore(ignored)
     rows = [row for row in rows if row.line not in skipped_lines]
     table = Table(header, rows, words.statuses, is_wary=True)
-    if header.row.line != _NO_LINE:
+    if header.row.line != NO_LINE:
         for row in table.rows:
             check_shape(table, row)
     index = _user_column(table, users)
@@ -128,9 +127,7 @@ def _is_header(header: Header, users: Container[str]) -> bool:
 def _numbered_header(rows: list[Row], named: Mapping[Column, str]) -> Header:
     """Return headings for a list that has none."""
     width = max((len(row.cells) for row in rows), default=1)
-    header = Header(
-        Row(_NO_LINE, "", [f"#{index + 1}" for index in range(width)]), {Column.USER: "1", **named}
-    )
+    header = numbered_header(width, {Column.USER: "1", **named})
     if not header.has_named_columns():
         raise UserError(N_("Nothing was changed. The file lacks a heading that --columns names. Correct it."))
     return header
@@ -167,13 +164,17 @@ def _user_column(table: Table, users: Container[str]) -> int:
 def _column_argument(header: Header, index: int) -> str:
     """Spell a column for ``--ignore-columns``: by its heading if that has letters, or else by its number."""
     word = as_argument(header.row.cells[index])
-    return word if word != "-" and keyword(word) == header.keywords[index] else str(index + 1)
+    return (
+        word
+        if word.replace("_", "").isalnum() and keyword(word) == header.keywords[index]
+        else str(index + 1)
+    )
 
 
 def _check_one_block(table: Table, names: list[str], users: Container[str]) -> None:
     """Refuse a list in which accounts follow a line such as "These stay"."""
     # A plain list may begin with a title, and a header may have a second row.
-    is_plain = table.header.row.line == _NO_LINE
+    is_plain = table.header.row.line == NO_LINE
     start = next(
         (position for position, name in enumerate(names) if (name in users if is_plain else name)), 0
     )
@@ -193,7 +194,7 @@ def _check_other_columns(
 ) -> None:
     """Refuse a column that may choose among the rows, as an X under "Formado" does."""
     header = table.header
-    is_plain = header.row.line == _NO_LINE
+    is_plain = header.row.line == NO_LINE
 
     def is_harmless(index: int) -> bool:
         cells = [row.cell(index) for row in table.rows]

@@ -11,6 +11,7 @@ from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, OptionType, integer
+from bulletin.system import SYSTEM
 
 _NAMEABLE: Final = {Column.SPACE, Column.USER, Column.ROLE, Column.STATUS, Column.END}
 ROLES: Final = {"owner": OWNER, "moderator": MODERATOR, "member": MEMBER, "none": OUTSIDER}
@@ -44,6 +45,15 @@ def _parse_columns(text: str) -> dict[Column, str]:
     return {Column(kind): heading for kind, heading in named.items()}
 
 
+def _parse_name_columns(text: str) -> list[str]:
+    pairs = [each.partition("=") for each in _items(text)]
+    if not all(
+        kind.strip().lower() in (Column.NAME, Column.USER) and keyword(each) for kind, _, each in pairs
+    ):
+        raise UsageError(N_("give each heading of the name, as in name=Surname,name=Forename"))
+    return [heading.strip() for _, _, heading in pairs]
+
+
 def _parse_map(text: str) -> Words:
     parts = (each.rpartition("=") for each in _items(text))
     pairs = [(keyword(word), meaning.strip().lower()) for word, _, meaning in parts]
@@ -71,11 +81,13 @@ def _parse_lines(text: str) -> set[int]:
 
 
 def as_argument(cell: str) -> str:
-    """Spell a heading or a word for these options, so that no shell needs quotes around it."""
+    """Spell a heading or a word for these options, so that it can be pasted into a shell."""
     if cell.replace("_", "").isalnum():
         return cell
     word = keyword(cell)
-    return word if word.isalnum() or word == "-" else "WORD"
+    if word.isalnum():
+        return word
+    return SYSTEM.quote(word) if word and word.isprintable() and "," not in word else "WORD"
 
 
 COLUMNS: Final = OptionType(_parse_columns, repeatable=True)
@@ -85,5 +97,10 @@ WORDS: Final = OptionType(_parse_map, repeatable=True)
 ONLY: Final = Option(
     "only",
     OptionType(_parse_groups, repeatable=True),
-    N_("the groups of a table's rows to add, as in Profile=Student,Profile=Teacher"),
+    N_("the groups of a table's rows to take, as in Profile=Student,Profile=Teacher"),
+)
+NAME_COLUMNS: Final = Option(
+    "columns",
+    OptionType(_parse_name_columns, repeatable=True),
+    N_("the headings of a table's columns that hold the name, as in name=Surname,name=Forename"),
 )

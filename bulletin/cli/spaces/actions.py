@@ -5,7 +5,7 @@ from typing import Any
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_before_leaving_staff, warn_before_revocation
-from bulletin.cli.lists.groups import GroupChoice
+from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.members import (
     check_nobody_left_out,
     lost_webhooks,
@@ -100,8 +100,11 @@ async def _people(
     *,
     removes: bool,
     only: Mapping[str, set[str]] | None = None,
+    columns: Sequence[str] | None = None,
 ) -> list[Person]:
-    people = await resolve_people(client, words, removes=removes, choice=GroupChoice(only or {}))
+    people = await resolve_people(
+        client, words, removes=removes, choice=TableChoice(only or {}, columns or ())
+    )
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     return people

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.lists.options import COLUMNS, ONLY, WORDS
+from bulletin.cli.lists.options import COLUMNS, NAME_COLUMNS, ONLY, WORDS
 from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.parser import DRY_RUN, YES, Argument, command, subcommand
 from bulletin.cli.spaces import actions, clearing, trash
@@ -21,18 +21,18 @@ _SPACES: Final = Argument(N_("SPACE"), "spaces", many=True)
 _USERS: Final = Argument(N_("USER"), "words", many=True)
 _TITLE: Final = Argument(N_("TITLE"), "title")
 _NUMBER: Final = Argument(N_("NUMBER"), "number")
-_ADDING: Final = DRY_RUN, ONLY
+_OF_LISTS: Final = DRY_RUN, ONLY, NAME_COLUMNS
 
 _ROSTER_CHANGES: Final = (
-    ("member", MEMBER, N_("add users as members"), (*_ADDING, KEEP_WEBHOOKS)),
+    ("member", MEMBER, N_("add users as members"), (*_OF_LISTS, KEEP_WEBHOOKS)),
     (
         "moderator",
         MODERATOR,
         N_("appoint moderators, who can also add and remove members"),
-        (*_ADDING, KEEP_WEBHOOKS),
+        (*_OF_LISTS, KEEP_WEBHOOKS),
     ),
-    ("owner", OWNER, N_("appoint owners"), _ADDING),
-    ("remove", None, N_("remove users; give your own name to leave"), (DRY_RUN, KEEP_WEBHOOKS)),
+    ("owner", OWNER, N_("appoint owners"), _OF_LISTS),
+    ("remove", None, N_("remove users; give your own name to leave"), (*_OF_LISTS, KEEP_WEBHOOKS)),
 )
 
 _SUBCOMMANDS: Final = (
@@ -179,7 +179,7 @@ _SUBCOMMANDS: Final = (
         partial(actions.allow_invites, allowed=True),
         N_("let these users' links create accounts (administrators)"),
         _USERS,
-        options=_ADDING,
+        options=_OF_LISTS,
     ),
     subcommand(
         "deny-invites",

@@ -14,7 +14,7 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_of_no_teacher
 from bulletin.cli.lists.enrolments import EnrolmentReader, Enrolments
 from bulletin.cli.lists.exports import read_enrolments
-from bulletin.cli.lists.groups import GroupChoice, review_groups
+from bulletin.cli.lists.groups import TableChoice, review_groups
 from bulletin.cli.lists.options import Words, as_argument
 from bulletin.cli.lists.preview import notify_of_encodings
 from bulletin.cli.members import report_revoked
@@ -95,12 +95,11 @@ class Sync:
     ) -> int:
         board, show = self.client.board, self.client.show
         today = time.strftime("%Y-%m-%d", time.localtime(self.client.now().wall))
-        choice = GroupChoice(only or {})
+        choice = TableChoice(only or {})
         reader = EnrolmentReader(columns or {}, words or Words(), today, choice)
         enrolments = read_enrolments(file, reader, show.language)
         notify_of_encodings(show, enrolments.encodings)
-        idle = set(enrolments.groups) - enrolments.active_groups
-        review_groups(show, enrolments.groups, choice, choice.left_out(enrolments.groups), idle)
+        review_groups(show, enrolments.groups, choice)
         choice.check(enrolments.groups)
         if enrolments.is_delta and self.removal is Removal.MISSING:
             raise UserError(

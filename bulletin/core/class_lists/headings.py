@@ -5,6 +5,7 @@ from collections.abc import Collection, Mapping
 from enum import StrEnum, auto
 from typing import Final
 
+from bulletin.core.class_lists.languages import any_language
 from bulletin.core.class_lists.rows import Row, keyword
 
 
@@ -42,61 +43,45 @@ FLAGS: Final = Column.IS_ACTIVE, Column.IS_SUSPENDED, Column.IS_DELETED, Column.
 NO_COLUMN: Final = "-"
 """In place of a heading, this says that a table has no column of some kind."""
 
-_STUDENT: Final = "(alun[oa]|estudante|discente)"
-_OF_STUDENT: Final = f"(d[aeo]a?({_STUDENT}|membro))?a?"
+NO_LINE: Final = 0
+"""The line of a `numbered_header`."""
+
+STATUS_HINT: Final = any_language(lambda each: each.hints.status)
+_SURNAME_FIRST: Final = any_language(lambda each: each.headings.surname_first)
 _HEADINGS: Final = {
-    Column.NAME: [
-        (
-            "(full|first|given|display|student|member|primeiro)?"
-            f"(name|nickname|student|nome|nombre|{_STUDENT})s?"
-            f"(completo|proprio)?(lastname|surname|sobrenome|apelido)?{_OF_STUDENT}"
-        )
-    ],
+    Column.NAME: [any_language(lambda each: each.headings.name) + f"|{_SURNAME_FIRST}"],
     Column.SURNAME: [
-        "(middlename|nomed[eo]meio).*",
-        "(surname|(last|family)name|sobrenome|apell?ido|ultimonome|nomed[eo]familia).*",
+        any_language(lambda each: each.headings.middle_name),
+        any_language(lambda each: each.headings.surname),
+        any_language(lambda each: each.headings.second_surname),
     ],
     Column.USER: [
-        "user|username|usuario",
+        any_language(lambda each: each.headings.user),
         "login|loginid",
-        "(user(name)?|login|((nome|nombre|identificacao)d[eo])?(usuario|utilizador))s?a?",
+        any_language(lambda each: each.headings.login),
     ],
-    Column.EMAIL: [f"(member|student|primary|enderecode)?email(address)?{_OF_STUDENT}"],
-    Column.STUDENT_NUMBER: [
-        (
-            "(student|employee)(id|number)|(user|id)number|numerodeidentificacao(id)?"
-            f"|matricula{_OF_STUDENT}|ra"
-            f"|(id|codigo|numero)d[aeo]({_STUDENT}|matricula|usuario)"
-        )
-    ],
+    Column.EMAIL: [any_language(lambda each: each.headings.email)],
+    Column.STUDENT_NUMBER: [any_language(lambda each: each.headings.student_number)],
     Column.USER_ID: ["userid", "usersourcedid", "externalpersonkey"],
     Column.RECORD_ID: ["sourcedid", "sisid", "id"],
-    Column.SPACE: ["space|espaco", "courseid", "classsourcedid", "externalcoursekey", r"course\d*", "diario"],
+    Column.SPACE: [
+        any_language(lambda each: each.headings.space),
+        *("courseid", "classsourcedid", "externalcoursekey", r"course\d*", "diario"),
+    ],
     Column.SECTION: ["section(sis)?id"],
     Column.TITLE: ["title|sectionname", "longname", "shortname"],
-    Column.ROLE: ["role|papel", r"role\d+", "courserole"],
+    Column.ROLE: [any_language(lambda each: each.headings.role), r"role\d+", "courserole"],
     Column.ROLE_ID: ["roleid"],
     Column.ROLE_TYPE: [r"type\d+"],
-    Column.END: ["enddate"],
-    Column.STATUS: [
-        (
-            "(row|user|student|enroll?ment)status|(workflow|enroll?ment)state"
-            f"|(situacao|status)([dn][aeo]a?)?(matricula|{_STUDENT}a?)?"
-            "([dn][aeo])?(turma|disciplina|componente|diario|periodo|curso)?"
-        )
-    ],
-    Column.IS_ACTIVE: ["available(ind)?|availability|enabled(user)?|active|ativo"],
-    Column.IS_SUSPENDED: [r"suspended|enrolstatus\d*"],
+    Column.END: [any_language(lambda each: each.headings.end)],
+    Column.STATUS: [any_language(lambda each: each.headings.status)],
+    Column.IS_ACTIVE: [any_language(lambda each: each.headings.is_active)],
+    Column.IS_SUSPENDED: [any_language(lambda each: each.headings.is_suspended)],
     Column.IS_DELETED: ["deleted"],
-    Column.OPERATION: ["operation|operacao"],
-    Column.FREE_TEXT: [
-        (
-            "(?!.*(status|situacao))(.*(name|title)|(nome|titulo).*)|latestspace|ultimoespaco"
-            "|curso|disciplina|componente(curricular)?|turma|class|subject|group|grupo"
-        )
-    ],
+    Column.OPERATION: [any_language(lambda each: each.headings.operation)],
+    Column.FREE_TEXT: [f"(?!.*{STATUS_HINT})" + any_language(lambda each: each.headings.free_text)],
 }
-"""The patterns of each kind of column, in order of precedence."""
+"""The patterns of each kind of column, in order of precedence. The literal ones are systems' field names."""
 
 _RANKED: Final = [(kind, pattern) for kind, patterns in _HEADINGS.items() for pattern in patterns]
 _ANY_HEADING: Final = re.compile("|".join(f"(?P<_{rank}>{each})" for rank, (_, each) in enumerate(_RANKED)))
@@ -120,15 +105,19 @@ class Header:
         if "apelido" in self.keywords and self.find(Column.EMAIL) and not self.find(Column.NAME):
             self.kinds[self.keywords.index("apelido")] = Column.NAME  # in Brazil a nickname, not a surname
 
-    def ignore(self, headings: Collection[str]) -> list[int]:
-        """Treat some columns as free text, and return their positions.
-
-        :param headings: their keywords, or else their numbers from 1.
-        """
+    def positions(self, headings: Collection[str]) -> list[int]:
+        """Return the positions of some columns, given their keywords, or else their numbers from 1."""
         numbers = set(headings) - set(self.keywords)
-        found = [i for i, each in enumerate(self.keywords) if each in headings or str(i + 1) in numbers]
+        return [i for i, each in enumerate(self.keywords) if each in headings or str(i + 1) in numbers]
+
+    def ignore(self, headings: Collection[str]) -> list[int]:
+        """Treat some columns as free text, and return their `positions`."""
+        found = self.positions(headings)
         self.kinds.update(dict.fromkeys(found, Column.FREE_TEXT))
         return found
+
+    def puts_surname_first(self, index: int) -> bool:
+        return bool(re.fullmatch(_SURNAME_FIRST, self.keywords[index]))
 
     def has_named_columns(self) -> bool:
         return all(each == NO_COLUMN or self.keywords.count(each) == 1 for each in self.named.values())
@@ -157,7 +146,17 @@ class Header:
     def applies_to(self, index: int, course: str) -> bool:
         return self.course_of(index) in ("", course) or self.keywords[index] in self.named.values()
 
+    def is_understood(self, index: int) -> bool:
+        """Return whether a heading says what its column holds, or the user has said so."""
+        is_named = self.keywords[index] in self.named.values()
+        return is_named or self.kinds.get(index, Column.FREE_TEXT) is not Column.FREE_TEXT
+
     def names_people(self) -> bool:
         """Return whether this is a class list's header. A lone "RA" could be somebody's initials."""
         has_numbers = self.find(Column.STUDENT_NUMBER) and self.find(Column.STATUS, Column.SPACE, Column.ROLE)
         return bool(has_numbers or self.find(Column.NAME, Column.USER, Column.EMAIL))
+
+
+def numbered_header(width: int, named: Mapping[Column, str] | None = None) -> Header:
+    """Return headings for a table that has none."""
+    return Header(Row(NO_LINE, "", [f"#{index + 1}" for index in range(width)]), named)

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterable, Sequence
-from itertools import islice
+from itertools import islice, zip_longest
 from typing import Final
 from unicodedata import category, normalize
 
@@ -14,6 +14,8 @@ from bulletin.core.class_lists.rows import bare
 CANDIDATES_MAX: Final = 10
 """The maximum number of users that an ambiguous entry lists."""
 
+_NAME_PARTS_MAX: Final = 6
+_LETTER: Final = re.compile(r".[\u0300-\u036f]*")
 _LOGIN: Final = re.compile(r"[!-~]+|(?=\S*[\d.@])\S+")
 _QUALIFIER_EDGE: Final = re.compile(r"[][(),|/\d]|\s[-\u2013\u2014]\s")
 
@@ -43,7 +45,13 @@ def _is_same_name(one: str, other: str) -> bool:
     if words_of(one) != words_of(other):
         return False
     pairs = zip(_words_with_marks(one), _words_with_marks(other), strict=False)
-    return all(mine in (theirs, unaccented(theirs)) or unaccented(mine) == theirs for mine, theirs in pairs)
+    return all(_omits_accents(mine, theirs) or _omits_accents(theirs, mine) for mine, theirs in pairs)
+
+
+def _omits_accents(word: str, full: str) -> bool:
+    """Return whether a word is another with some letters left plain, as IBAÑEZ is Ibáñez."""
+    letters = zip_longest(_LETTER.findall(word), _LETTER.findall(full), fillvalue="")
+    return word == unaccented(full) or all(mine in (theirs, unaccented(theirs)) for mine, theirs in letters)
 
 
 def _extends(name: str, words: list[str]) -> bool:
@@ -126,13 +134,17 @@ class People:
         return self._cached_look_up(*unique([text.strip(), bare(text)]))
 
     def called_together(self, cells: Sequence[str]) -> list[str]:
-        """Return the users whom some cells name together, perhaps with the surname first."""
-        first, *rest = map(bare, ",".join(cells).split(","))
-        if not (first and rest):
-            return self.called(cells[0]) if first else []
-        return unique(
-            *(self._cached_look_up(" ".join(order).strip()) for order in ([first, *rest], [*rest, first]))
-        )
+        """Return the users whom some cells name together, perhaps with the surnames first."""
+        parts = list(map(bare, ",".join(cells).split(",")))
+        if not parts[0]:
+            return []
+        return self.called(cells[0]) if len(parts) == 1 else self.called_in_any_order(parts)
+
+    def called_in_any_order(self, parts: Sequence[str]) -> list[str]:
+        """Return the users whose whole name is these parts, with any number of the first ones moved to the end."""
+        starts = range(len(parts) if len(parts) <= _NAME_PARTS_MAX else 2)
+        orders = ([*parts[start:], *parts[:start]] for start in starts)
+        return unique(*(self._cached_look_up(" ".join(filter(None, order))) for order in orders))
 
     def _cached_look_up(self, *readings: str) -> list[str]:
         self.check_deadline()

@@ -1,20 +1,32 @@
 """Decides whom each entry of a class list means."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.class_lists.end_dates import has_passed
-from bulletin.core.class_lists.groups import Group, join_columns, sort_by_other_columns, sort_by_role
-from bulletin.core.class_lists.headings import Column
+from bulletin.core.class_lists.groups import (
+    Choice,
+    Group,
+    Sorting,
+    SortingColumn,
+    join_columns,
+    sort_by_other_columns,
+    sort_by_role,
+    sort_by_status,
+    without_idle_questions,
+)
+from bulletin.core.class_lists.headings import Column, Header, numbered_header
+from bulletin.core.class_lists.name_columns import CODE_OR_ADDRESS, NameColumn, NameColumns, unknown_header
 from bulletin.core.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
-from bulletin.core.class_lists.roles import ROLE_COLUMNS, read_roles
-from bulletin.core.class_lists.rows import CELL_LENGTH_MAX, Row, bare
+from bulletin.core.class_lists.roles import ROLE_COLUMNS, read_roles, role_of, school_role_of
+from bulletin.core.class_lists.rows import CELL_LENGTH_MAX, Row, bare, keyword
 from bulletin.core.class_lists.status import Status
 from bulletin.core.class_lists.table import (
+    COLUMNS_MAX,
     SEPARATOR,
     TITLE_ROWS_MAX,
     ColumnUse,
@@ -35,10 +47,10 @@ _IDENTIFIERS: Final = (
     (Column.STUDENT_NUMBER, Column.USER_ID),
 )
 _STATUS_COLUMNS_MAX: Final = 50
+_SORTING_COLUMNS_MAX: Final = 100
 _NAME_CELLS_MAX: Final = 3
 _ROW_NUMBER: Final = re.compile(r"\d{1,4}")
 _STUDENT_NUMBER: Final = re.compile(r"\d{5}")
-_CODE_OR_ADDRESS: Final = re.compile(r"^[\W\d_]*\d\S*+$|\S@")
 _EMAIL: Final = re.compile(r"(?<![^\s<])([^\s<>@]++)@[^\s<>@]++")
 
 
@@ -46,8 +58,9 @@ class Entry(NamedTuple):
     """One person of a list, who is chosen if ``users`` has exactly one name.
 
     :param is_partial: whether the text is only a part of somebody's name, or the row leaves a doubt.
-    :param status: the status, role or end date because of which the row gives no access.
+    :param status: the status, group or end date because of which the row gives no access.
     :param groups: the positions of the row's groups. A row has none if choosing them can't give it access.
+    :param role: "owner" or "moderator", if the row calls the person a teacher or an assistant.
     """
 
     text: str
@@ -55,15 +68,41 @@ class Entry(NamedTuple):
     is_partial: bool = False
     status: str = ""
     groups: tuple[int, ...] = ()
+    role: str = ""
 
 
 class Reading(NamedTuple):
-    """A parsed class list. ``left_out`` has the rows whose status, role or end date gives no access."""
+    """A parsed class list.
+
+    :param left_out: the rows whose status, group or end date gives no access.
+    :param name_columns: empty, unless the user must say which of these hold the name.
+    """
 
     entries: list[Entry]
     columns: ColumnUse
     left_out: list[Entry]
     groups: list[Group]
+    name_columns: list[NameColumn]
+
+
+class _Identifiers(NamedTuple):
+    """The positions of the columns that say who a row is.
+
+    :param is_surname_first: whether a name in one cell may begin with the surname, without a comma.
+    :param is_incomplete: whether an unknown column may hold the rest of the name.
+    """
+
+    given: list[int]
+    surnames: list[int]
+    logins: list[int]
+    emails: list[int]
+    ids: list[int]
+    is_surname_first: bool = False
+    is_incomplete: bool = False
+
+    @property
+    def columns(self) -> tuple[list[int], ...]:
+        return self.given, self.surnames, self.logins, self.emails, self.ids
 
 
 class _Row(NamedTuple):
@@ -82,23 +121,27 @@ def read_class_list(
     reveals_claims: bool = False,
     adding: bool = False,
     today: str = "",
+    is_team: bool = False,
+    name_columns: Collection[str] = (),
 ) -> Reading:
     """Return an entry for each person in a text. Any thread may call this.
 
-    :param adding: whether these people will get access. Only then do roles and end dates leave rows out.
+    :param adding: whether these people will get access. Only then do groups and end dates leave rows out.
     :param today: the date in ISO format, to compare the rows' end dates with.
+    :param is_team: whether this is a team's board, where an unknown role is a job title.
+    :param name_columns: the headings, or the numbers from 1, of the columns that hold the name.
     :raises ListTooSlow: ``is_overdue`` returned true.
     :raises ListTooLong: see `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
     """
     is_one_line = len(text.strip().splitlines()) == 1
     people, entries = People(names, is_overdue, reveals_claims=reveals_claims, is_one_line=is_one_line), []
-    reader = _Reader(people, text, today, adding=adding)
+    reader = _Reader(people, text, today, set(map(keyword, name_columns)), adding=adding, is_team=is_team)
     for entry in reader.entries():
         entries.append(_finished(entry, people))
         if len(entries) > ENTRIES_MAX:
             raise ListTooLong
     left_out = [_finished(entry, people) for entry in reader.left_out]
-    return Reading(entries, reader.columns, left_out, reader.groups)
+    return Reading(entries, reader.columns, left_out, reader.groups, reader.name_columns)
 
 
 def _finished(entry: Entry, people: People) -> Entry:
@@ -123,22 +166,49 @@ def _agree(clues: list[list[str]]) -> list[str]:
     return [user for user in everybody if all(user in clue for clue in clues if clue)] or everybody
 
 
+def _staff_role(group: Group, *, is_stated: bool) -> str:
+    """Return the role above a member's that a group's word means, if any.
+
+    :param is_stated: whether the column's heading says that it holds roles.
+    """
+    role = (role_of if is_stated else school_role_of)(keyword(group.value))
+    return role if role in ("owner", "moderator") else ""
+
+
+def _has_gaps(rows: Sequence[Row]) -> bool:
+    """Return whether a column has both filled and empty cells."""
+    cells = {(index, bool(cell)) for row in rows for index, cell in enumerate(row.cells)}
+    return any((index, False) in cells for index, is_filled in cells if is_filled)
+
+
 class _Reader:
-    def __init__(self, people: People, text: str, today: str, *, adding: bool) -> None:
+    def __init__(
+        self, people: People, text: str, today: str, named: set[str], *, adding: bool, is_team: bool
+    ) -> None:
         self._adding = adding
+        self._is_team = is_team
         self._today = today
         self._people = people
+        self._named = named
         self._cells_left = UNLABELLED_CELLS_MAX
-        self._header, rows = split_table(text, names_account=self._names_account)
+        self._header, rows = split_table(text, self._is_header, names_account=self._names_account)
         self._lines = list(islice(rows, ENTRIES_MAX + TITLE_ROWS_MAX + 1))
         self.columns = ColumnUse()
         self.left_out: list[Entry] = []
         self.groups: list[Group] = []
+        self.name_columns: list[NameColumn] = []
+
+    def _is_header(self, header: Header) -> bool:
+        headings = {each for each in self._named if not each.isdigit()}
+        return headings <= set(header.keywords) if headings else header.names_people()
 
     def entries(self) -> Iterator[Entry]:
         lines = self._lines
         if len(lines) > ENTRIES_MAX + TITLE_ROWS_MAX:
             raise ListTooLong
+        if self._named and lines:
+            header = self._header or self._unknown_header() or self._numbered_header()
+            return self._table(Table(header, lines))
         for number, line in enumerate(lines[:-1][:TITLE_ROWS_MAX]):
             row = self._row(line.text, line.cells)
             if all(self._people.with_user_name(name) for name in row.names):
@@ -150,10 +220,42 @@ class _Reader:
                 return chain(skipped, self._table(Table(self._header, lines)))
             if self._whole_row(row):
                 break
-        rows = [self._row(each.text, each.cells) for each in lines]
+        return self._without_known_header()
+
+    def _unknown_header(self) -> Header | None:
+        is_narrow = all(len(line.cells) <= COLUMNS_MAX for line in self._lines)
+        return unknown_header(self._lines, self._people, self._names_account) if is_narrow else None
+
+    def _numbered_header(self) -> Header:
+        if (width := max(len(line.cells) for line in self._lines)) > COLUMNS_MAX:
+            raise ListTooLong
+        return numbered_header(width)
+
+    def _without_known_header(self) -> Iterator[Entry]:
+        """Read rows that hold only names. If other cells may say who is meant, ask for the name's columns."""
+        header = self._unknown_header()
+        lines = [line for line in self._lines if not header or line.line > header.row.line]
+        is_typed = all(line.text.count(",") == line.text.count(", ") == len(line.cells) - 1 for line in lines)
+        if header and not is_typed:
+            has_codes = any(CODE_OR_ADDRESS.search(cell) for line in lines for cell in line.cells)
+            if has_codes or _has_gaps(lines) or len(header.keywords) > _NAME_CELLS_MAX:
+                return self._ask(header, lines)
+        rows = [self._row(each.text, each.cells) for each in self._lines]
         if self._is_list(rows):
             return self._list(rows)
-        return self._table_without_header(rows)
+        entries = [self._unlabelled(row, is_alone=len(rows) == 1) for row in rows]
+        is_unread = not is_typed and len(rows) > 1 and not any(entry.users for entry in entries)
+        if is_unread or _has_gaps(lines):
+            return self._ask(header or self._numbered_header(), lines)
+        return iter(entries)
+
+    def _ask(self, header: Header, lines: Sequence[Row]) -> Iterator[Entry]:
+        """Choose nobody until the user has said which columns hold the name."""
+        judge = NameColumns(Table(header, lines), self._people)
+        self.name_columns = judge.question(judge.unknown())
+        for line in lines:
+            names = [cell for cell in line.cells if bare(cell) and not CODE_OR_ADDRESS.search(cell)]
+            yield self._undecided(_Row(line.text, line.cells, names or line.cells))
 
     def _names_account(self, cells: list[str]) -> bool:
         """Return whether some cells name a person, each alone or all together."""
@@ -176,7 +278,7 @@ class _Reader:
         names = [
             cell
             for cell in (filled[1:] if is_numbered else filled)
-            if not _CODE_OR_ADDRESS.search(bare(cell)) or self._people.called(cell)
+            if not CODE_OR_ADDRESS.search(bare(cell)) or self._people.called(cell)
         ]
         return _Row(line, cells, names or filled)
 
@@ -253,18 +355,6 @@ class _Reader:
 
     # One person in each row
 
-    def _table_without_header(self, rows: list[_Row]) -> Iterator[Entry]:
-        name_columns: set[int] = set()
-        for row in rows:
-            if len(names := set(row.names)) > 1:
-                name_columns.update(column for column, cell in enumerate(row.cells) if cell in names)
-        for row in rows:
-            # Where the student's cell is empty, only the guardian's is left.
-            lacks_name = len(row.names) == 1 and any(
-                not cell and column in name_columns for column, cell in enumerate(row.cells)
-            )
-            yield self._undecided(row) if lacks_name else self._unlabelled(row, is_alone=len(rows) == 1)
-
     def _unlabelled(self, row: _Row, *, is_alone: bool = False) -> Entry:
         label = _label(row.names)
         if users := self._whole_row(row):
@@ -280,83 +370,147 @@ class _Reader:
                 return Entry(_label(cells), [])
         return Entry(_label(row.names), [])
 
+    def _identifiers(self, header: Header, judge: NameColumns, unknown: Sequence[int]) -> _Identifiers:
+        found = _Identifiers(*(header.find(*kinds) for kinds in _IDENTIFIERS))
+        if not self._named:
+            # An address may be the guardian's, which only the name would show.
+            is_unchecked = not found.given and any(map(judge.holds_known_names, unknown))
+            return found._replace(
+                emails=[] if is_unchecked else found.emails,
+                is_surname_first=any(map(header.puts_surname_first, found.given)),
+                is_incomplete=bool(unknown),
+            )
+        others = {*found.logins, *found.emails, *found.ids}
+        kinds = {index: judge.kind(index) for index in header.positions(self._named) if index not in others}
+        names, logins, emails = (
+            [index for index in kinds if kinds[index] is kind]
+            for kind in (Column.NAME, Column.USER, Column.EMAIL)
+        )
+        return _Identifiers(
+            names[:1],
+            names[1:],
+            found.logins + logins,
+            found.emails + emails,
+            found.ids,
+            is_surname_first=True,
+        )
+
     def _table(self, table: Table) -> Iterator[Entry]:
-        columns, statuses = [table.header.find(*kinds) for kinds in _IDENTIFIERS], table.status_columns
+        header, statuses = table.header, table.status_columns
+        if len(header.positions(self._named)) < len(self._named):
+            yield from self._ask(header, table.rows)
+            return
+        judge = NameColumns(table, self._people)
+        unknown = [] if self._named else judge.unknown()
+        who = self._identifiers(header, judge, unknown)
         roles, ends, courses = (
-            table.header.find(*kinds) if self._adding else []
+            header.find(*kinds) if self._adding else []
             for kinds in (ROLE_COLUMNS, [Column.END], [Column.SPACE])
         )
         if (
-            max(map(len, (*columns, ends))) > _COLUMNS_OF_A_KIND_MAX
+            max(map(len, (*who.columns, ends))) > _COLUMNS_OF_A_KIND_MAX
             or max(len(statuses), len(roles), len(courses) if roles else 0) > _STATUS_COLUMNS_MAX
         ):
             raise ListTooLong
-        self.columns = table.column_use(chain(*columns, roles, ends))
-        stated_roles, withheld = (
-            read_roles(table.header, table.rows, self._people.check_deadline)
-            if roles
-            else ([""] * len(table.rows), set())
-        )
-        rows = [
-            (row, role, *self._status(table, row, ends))
-            for row, role in zip(table.rows, stated_roles, strict=True)
+        self.columns = table.column_use(chain(*who.columns, roles, ends))
+        verdicts = {row.line: self._status(table, row, ends) for row in table.rows}
+        choosable = [
+            row
+            for row in table.rows
+            if verdicts[row.line][0] is Status.ACTIVE and not table.has_extra_cells(row)
         ]
-        active = {row.line: role for row, role, status, _ in rows if status is Status.ACTIVE}
-        groups_by_line = self._sort(table, active, withheld) if self._adding else {}
-        for row, role, status, stated in rows:
+        sort = self._sort_for_adding if self._adding else self._sort_for_removal
+        self.groups, positions = sort(table, choosable, set(chain(*who.columns)))
+        groups_by_line = {row.line: each for row, each in zip(choosable, positions, strict=False)}
+        role_heading = table.heading(roles[0]) if roles else None
+        staff = [_staff_role(each, is_stated=each.heading == role_heading) for each in self.groups]
+        is_unclear = False
+        for row in table.rows:
             if table.has_extra_cells(row):
-                yield (self._undecided if statuses or roles or ends else self._unlabelled)(
-                    self._row(row.text, row.cells)
-                )
+                is_sorted = statuses or roles or ends or self.groups or unknown
+                yield (self._undecided if is_sorted else self._unlabelled)(self._row(row.text, row.cells))
                 continue
-            entry = self._labelled(row.cells, columns)._replace(groups=groups_by_line.get(row.line, ()))
-            if status is Status.ACTIVE and role in withheld:
-                self.left_out.append(entry._replace(status=role))
-            elif status is Status.ACTIVE:
-                yield entry
-            elif status is Status.UNKNOWN:
+            (status, stated), groups = verdicts[row.line], groups_by_line.get(row.line, ())
+            role = next(filter(None, (staff[each] for each in groups)), "")
+            entry = self._labelled(row, who)._replace(groups=groups, role=role)
+            is_unclear |= status is Status.ACTIVE and len(entry.users) != 1
+            unchosen = next((self.groups[each] for each in groups if not self.groups[each].is_chosen), None)
+            if status is Status.UNKNOWN:
                 yield Entry(f"{entry.text} (status: {stated}?)", [], status=stated)
-            else:
+            elif status is not Status.ACTIVE:
                 self.left_out.append(entry._replace(status=stated))
+            elif unchosen and self._adding:
+                self.left_out.append(entry._replace(status=unchosen.value or f"{unchosen.heading}: -"))
+            else:
+                yield entry
+        if unknown and is_unclear and (who.given or not who.logins):
+            self.name_columns = judge.question(unknown)
 
     def _status(self, table: Table, row: Row, ends: list[int]) -> tuple[Status, str]:
-        """Return a row's status, and the cell that states it. An end date that has passed counts too."""
+        """Return a row's status, and the cell that states it. An end date that has passed counts too.
+
+        For adding, an unknown status doesn't count here, because it puts the row into a group.
+        """
         self._people.check_deadline()
-        status, stated, *_ = table.verdict(row)
+        known = (
+            each for each in table.status_columns if table.read_status(row, each).status is not Status.UNKNOWN
+        )
+        status, stated, *_ = table.verdict(row, known if self._adding else None)
         for index in ends:
             end = row.cell(index)
             if status is Status.ACTIVE and end and has_passed(end, self._today) is not False:
                 return Status.PENDING, f"{table.heading(index)}: {end}"
         return status, stated
 
-    def _sort(self, table: Table, roles: dict[int, str], withheld: set[str]) -> dict[int, tuple[int, ...]]:
-        """Find the groups, and return each active row's by its line number.
-
-        :param roles: the role of each active row, by its line number.
-        """
-        header = table.header
-        ends, role_columns = header.find(Column.END), header.find(*ROLE_COLUMNS)
-        rows = [row for row in table.rows if row.line in roles and not table.has_extra_cells(row)]
-        by_role = None
-        if role_columns:
-            by_role = sort_by_role(
-                table.heading(role_columns[0]), [roles[row.line] for row in rows], withheld
-            )
-        if by_role is None:  # Then no choice can admit these rows.
-            rows = [row for row in rows if roles[row.line] not in withheld]
-        used = {*header.find(*chain(*_IDENTIFIERS)), *role_columns, *ends}
-        others = sort_by_other_columns(table, rows, used, self._people.check_deadline)
-        self.groups, positions = join_columns([by_role, *others] if by_role else others)
-        return {row.line: each for row, each in zip(rows, positions, strict=False)}
-
-    def _labelled(self, cells: list[str], columns: list[list[int]]) -> Entry:
-        people = self._people
-        given, surnames, logins, emails, ids = (
-            [cells[index] if index < len(cells) else "" for index in indexes] for indexes in columns
+    def _other_columns(self, table: Table, rows: list[Row], used: set[int]) -> list[SortingColumn]:
+        people, used = self._people, {*used, *table.header.find(Column.END, *ROLE_COLUMNS)}
+        columns = sort_by_other_columns(
+            table, rows, used, is_name=people.with_words, check_deadline=people.check_deadline
         )
-        names = [[name, *filter(None, surnames)] for name in given if name]
+        if len(columns) > _SORTING_COLUMNS_MAX:
+            raise ListTooLong
+        return columns
+
+    def _sort_for_adding(self, table: Table, rows: list[Row], used: set[int]) -> Sorting:
+        by_role = []
+        if columns := table.header.find(*ROLE_COLUMNS):
+            roles, withheld = read_roles(
+                table.header, rows, self._people.check_deadline, is_team=self._is_team
+            )
+            by_role = sort_by_role(table.heading(columns[0]), roles, withheld)
+        outsiders = [row for each in by_role for row in each.rows_left_out()]
+        others = without_idle_questions(self._other_columns(table, rows, used), outsiders)
+        return join_columns([*by_role, *sort_by_status(table, rows), *others])
+
+    def _sort_for_removal(self, table: Table, rows: list[Row], used: set[int]) -> Sorting:
+        """Ask about the columns with unknown words, which may say who stays. A known role doesn't matter."""
+        columns = [
+            each._replace(groups=[group._replace(choice=Choice.ASK) for group in each.groups])
+            for each in self._other_columns(table, rows, used)
+            if any(group.choice is Choice.ASK for group in each.groups)
+        ]
+        return join_columns(columns)
+
+    def _called(self, name: list[str], who: _Identifiers) -> list[str]:
+        """Return whom a name in one or more cells means. Registers often put the surnames first."""
+        people, words = self._people, name[0].split()
+        users = people.called_together(name)
+        is_one_cell = len(name) == 1 and "," not in name[0] and len(words) > 1
+        if is_one_cell and (who.is_surname_first or (len(words) > 2 and not users)):
+            return unique(users, people.called_in_any_order(words))
+        return users
+
+    def _labelled(self, row: Row, who: _Identifiers) -> Entry:
+        people, cells = self._people, row.cells
+        given, surnames, logins, emails, ids = (list(map(row.cell, indexes)) for indexes in who.columns)
+        rest = list(filter(None, surnames))
+        # Beside a first name and the surnames, another column may have the whole name.
+        is_whole = [len(given) > 1 and set(words_of(" ".join(rest))) < set(words_of(name)) for name in given]
+        names = [
+            [name] if whole else [name, *rest] for name, whole in zip(given, is_whole, strict=True) if name
+        ]
         label = _label(names[0] if names else logins) or _label(emails) or _label(ids) or _label(cells)
-        by_name = [people.called_together(name) for name in names]
+        by_name = [self._called(name, who) for name in names]
         words = set(words_of(" ".join([*given, *surnames])))
         if any(by_name) and not all(by_name):  # "First name" beside "Full name", or else two people
             by_name = [people.called_together(max(names, key=lambda name: len(words_of(" ".join(name)))))]
@@ -364,8 +518,9 @@ class _Reader:
                 return Entry(label, [])
         look_up = people.with_user_name if names else people.called
         by_login = [look_up(bare(login)) or self._by_email(login) for login in logins if login]
-        if len(words) == 1 and sum(bool(cell) and not _CODE_OR_ADDRESS.search(cell) for cell in cells) > 1:
-            by_name = []  # only a first name; the surname may be under an unknown heading
+        has_other_words = sum(bool(cell) and not CODE_OR_ADDRESS.search(cell) for cell in cells) > 1
+        if who.is_incomplete or (len(words) == 1 and has_other_words):
+            by_name = []  # perhaps only the first names
         clues = *by_name, *by_login, *map(self._by_email, emails), *map(people.with_user_name, ids)
         users = _agree([list(filter(people.is_person, clue)) for clue in clues])  # a school exports no bots
         if len(users) != 1 or any(by_name):

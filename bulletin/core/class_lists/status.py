@@ -1,8 +1,4 @@
-"""The words with which schools' systems say whether somebody is still enrolled.
-
-The patterns match a cell's `keyword`. The Portuguese ones cover SIGAA's statuses of students and of
-enrolments (also abbreviated, as in TRANC), and SUAP's of the course and of the class ("diário").
-"""
+"""What a cell's `keyword` says about whether somebody is still enrolled."""
 
 import re
 from collections import Counter
@@ -10,7 +6,8 @@ from collections.abc import Mapping
 from enum import Enum, IntEnum, auto
 from typing import Final
 
-from bulletin.core.class_lists.headings import Column
+from bulletin.core.class_lists.headings import STATUS_HINT, Column
+from bulletin.core.class_lists.languages import any_language
 
 
 class Status(IntEnum):
@@ -35,46 +32,25 @@ class Scope(Enum):
     """A flag, such as Moodle's ``suspended``."""
 
 
-Vocabulary = Mapping[Status, str]
+Meanings = Mapping[Status, str]
 """A regular expression for the keywords of each status. The first that matches counts."""
 
-_GENDER: Final = "(o|a|oa)"
-_GRADE: Final = (
-    f"(aprovad|reprovad){_GENDER}((por|com|cdep|pelo|reprovado).*)?|rep(por)?(falta|media|nota).*"
-    "|(em)?(provafinal|recuperacao)|aprn?|rep[mn]?f?|rec"
-)
-_ACTIVE: Final = (
-    f"{_GRADE}|active|enabled|enrolled|registered|current|add|cursando|emcurso|regular|dependencia|matr"
-    f"|(ativ|matriculad|inscrit|formand|graduand|vinculad){_GENDER}|ativo(formando|graduando|dependencia)"
-    "|vinculoinstitucional|(estagiario)?concludente|aguardando(colacaodegrau|enade|seminario)"
-)
-_PENDING: Final = (
-    "pending|invited|waitlisted|emespera|pendente(decadastro)?|intercambio|emhomologacao"
-    f"|(afastad|(nao)?cadastrad|naoconcluid|defendid){_GENDER}"
-)
-_LEFT_CLASS_OR_PAUSED: Final = (
-    "del|deletedlastcompleted|inactive|completed|concluded|disabled|suspended|dropped|unenrolled|cumpriu"
-    f"|(inativ|suspens|dispensad|indeferid){_GENDER}|trancad{_GENDER}(voluntariamente)?|trancamento"
-    f"|transferid{_GENDER}intern(o|a|amente)|cancelamentoporduplicidade"
-    "|aproveitamento(de)?estudos?|certificacao(de)?conhecimentos?|tranc|canc|disp|cump|incorp"
-)
-_LEFT_CLASS_OR_SCHOOL: Final = (
-    f"withdrawn|desistente|desistencia|abandono|cancelamento|(cancelad|transferid|excluid){_GENDER}"
-)
-_USUALLY_LEFT_SCHOOL: Final = f"deleted|tobedeleted|removed|evasao|(removid|concluid|evadid){_GENDER}"
-_LEFT_SCHOOL: Final = (
-    f"graduated|(formad|desligad|jubilad|egress|falecid){_GENDER}|transferid{_GENDER}extern(o|a|amente)"
-    f"|cancelamento(compulsorio|pordesligamento)|cancelad{_GENDER}(compulsoria|voluntaria)mente"
-)
-_HINT_IN_HEADING: Final = re.compile("status|situac|^sit$")
-_EVERYDAY_WORDS: Final = re.compile(
-    "add|current|regular|enabled|disabled|completed|pending|pendente|invited|intercambio|cumpriu"
-    f"|((nao)?(concluid|cadastrad)|dispensad|indeferid){_GENDER}"
-)
+_PREFIX: Final = any_language(lambda each: each.statuses.prefix)
+_GRADE: Final = any_language(lambda each: each.statuses.grade)
+_ACTIVE: Final = f"{_GRADE}|" + any_language(lambda each: each.statuses.active)
+_PENDING: Final = any_language(lambda each: each.statuses.pending)
+_LEFT_CLASS_OR_PAUSED: Final = any_language(lambda each: each.statuses.left_class)
+_LEFT_CLASS_OR_SCHOOL: Final = any_language(lambda each: each.statuses.left_class_or_school)
+_USUALLY_LEFT_SCHOOL: Final = any_language(lambda each: each.statuses.usually_left_school)
+_LEFT_SCHOOL: Final = any_language(lambda each: each.statuses.left_school)
+_HINT_IN_HEADING: Final = re.compile(STATUS_HINT)
+_OF_CLASS: Final = any_language(lambda each: each.hints.class_status)
+_OF_SCHOOL: Final = any_language(lambda each: each.hints.school_status)
+_EVERYDAY_WORDS: Final = re.compile(any_language(lambda each: each.statuses.everyday))
 """These also describe homework, fees or kinds of courses, so they alone don't make a column a status."""
 
 
-def _vocabulary(*left_school: str) -> Vocabulary:
+def _vocabulary(*left_school: str) -> Meanings:
     return {
         Status.ACTIVE: _ACTIVE,
         Status.PENDING: _PENDING,
@@ -89,33 +65,37 @@ WORDS_BY_SCOPE: Final = {
     Scope.SCHOOL: _vocabulary(_LEFT_SCHOOL, _USUALLY_LEFT_SCHOOL, _LEFT_CLASS_OR_SCHOOL),
 }
 
-_YES: Final = "y|yes|s|sim|true|verdadeiro|1"
-_NO: Final = "n|no|nao|false|falso|0"
-FLAG_WORDS: Final[Mapping[Column | None, Vocabulary]] = {
-    Column.IS_ACTIVE: {Status.ACTIVE: _YES, Status.LEFT: _NO},
-    Column.IS_SUSPENDED: {Status.ACTIVE: _NO, Status.LEFT: _YES},
-    Column.IS_DELETED: {Status.ACTIVE: _NO, Status.LEFT_SCHOOL: _YES},
+YES: Final = "1|" + any_language(lambda each: each.statuses.yes)
+NO: Final = "0|" + any_language(lambda each: each.statuses.no)
+FLAG_WORDS: Final[Mapping[Column | None, Meanings]] = {
+    Column.IS_ACTIVE: {Status.ACTIVE: YES, Status.LEFT: NO},
+    Column.IS_SUSPENDED: {Status.ACTIVE: NO, Status.LEFT: YES},
+    Column.IS_DELETED: {Status.ACTIVE: NO, Status.LEFT_SCHOOL: YES},
     Column.OPERATION: WORDS_BY_SCOPE[Scope.CLASS],
 }
 
 
 def scope_of(heading: str) -> Scope:
-    """Return what a status column is about, by its heading's keyword. A "curso" is a whole degree."""
-    if re.search("curso|user", heading):
-        return Scope.SCHOOL
-    is_of_class = re.search("turma|disciplina|componente|diario|periodo|class|course|enrol", heading)
-    return Scope.CLASS if is_of_class else Scope.UNSTATED
+    """Return what a status column is about, by its heading's keyword."""
+    if re.search(_OF_CLASS, heading):
+        return Scope.CLASS
+    return Scope.SCHOOL if re.search(_OF_SCHOOL, heading) else Scope.UNSTATED
 
 
-def meaning(word: str, vocabulary: Vocabulary = WORDS_BY_SCOPE[Scope.UNSTATED]) -> Status:
+def meaning(word: str, vocabulary: Meanings = WORDS_BY_SCOPE[Scope.UNSTATED]) -> Status:
     """Return the status that a keyword means. "Matrícula trancada" is the same as "trancada"."""
-    found = (status for status, words in vocabulary.items() if re.fullmatch(f"(matricula)?({words})", word))
+    found = (status for status, words in vocabulary.items() if re.fullmatch(f"{_PREFIX}?({words})", word))
     return next(found, Status.UNKNOWN)
 
 
 def is_ordinary(word: str) -> bool:
     """Return whether a status, such as "regular", is as likely to name a kind of course."""
     return bool(_EVERYDAY_WORDS.fullmatch(word)) and meaning(word) is Status.ACTIVE
+
+
+def says_absent(word: str) -> bool:
+    """Return whether a word gives no access under any heading, as "withdrawn" does, unlike "completed"."""
+    return meaning(word) not in (Status.ACTIVE, Status.UNKNOWN) and not _EVERYDAY_WORDS.fullmatch(word)
 
 
 def _known(words: Counter[str]) -> list[str]:

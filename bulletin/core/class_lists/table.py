@@ -7,6 +7,7 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from bulletin.core.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.class_lists.languages import any_language
 from bulletin.core.class_lists.rows import (
     Row,
     keyword,
@@ -18,9 +19,9 @@ from bulletin.core.class_lists.rows import (
 from bulletin.core.class_lists.status import (
     FLAG_WORDS,
     WORDS_BY_SCOPE,
+    Meanings,
     Scope,
     Status,
-    Vocabulary,
     is_likely_status,
     may_be_status,
     meaning,
@@ -38,9 +39,7 @@ COLUMNS_MAX: Final = 1000
 _STATUS_WORDS_MAX: Final = 50
 """A column with more different cells is not guessed to be a status."""
 
-_CLASS_HEADING: Final = re.compile(
-    r"turma|disciplina|componente|materia$|subject|^(class|course|section)(name|title|code)?$"
-)
+_CLASS_HEADING: Final = re.compile(any_language(lambda each: each.hints.classes))
 
 
 class Split(NamedTuple):
@@ -90,7 +89,7 @@ class StatusColumn(NamedTuple):
     position: int
     heading: str
     scope: Scope
-    vocabulary: Vocabulary
+    vocabulary: Meanings
     is_guess: bool = False
 
 

@@ -18,6 +18,7 @@ from bulletin.core.wire.fields import FLAG, Field, Integer, Real, list_of, strin
 FOUND_DEFAULT: Final = 20
 FOUND_MAX: Final = 500
 TYPED_LENGTH_MAX: Final = 200
+NAME_COLUMNS_MAX: Final = 100
 CLASS_LIST_BYTES_MAX: Final = 768 * KIB
 
 _NAMES: Final = list_of(validation.name)
@@ -104,8 +105,9 @@ class ClassListEntry:
 
     :param users: whom the entry may mean. It chooses somebody only if there is exactly one.
     :param partial: whether it means nobody for certain, but its words occur in somebody's name.
-    :param status: the status, role or end date because of which it gives no access, or empty.
+    :param status: the status, group or end date because of which it gives no access, or empty.
     :param groups: the positions of its groups in the reply's ``groups``.
+    :param role: ``owner`` or ``moderator``, if the row calls the person a teacher or an assistant.
     """
 
     entry: Annotated[str, Field("entry", string, "", always=True)]
@@ -113,20 +115,37 @@ class ClassListEntry:
     partial: Annotated[bool, Field("partial", FLAG, default=False)] = False
     status: Annotated[str, Field("status", string, "")] = ""
     groups: Annotated[tuple[int, ...], Field("groups", list_of(_COUNT), ())] = ()
+    role: Annotated[str, Field("role", string, "")] = ""
 
 
 @value
 class ClassListGroup:
     """The rows of a table that have one value under a heading.
 
+    :param value: ``...`` stands for all the cells that hardly repeat, such as dates.
     :param rows: their number, without those that a status or an end date leaves out.
-    :param chosen: whether to suggest adding them.
+    :param chosen: whether known words say that they belong to the class.
+    :param unknown: whether only the user can say that.
     """
 
     heading: Annotated[str, Field("heading", string)]
     value: Annotated[str, Field("value", string, "", always=True)]
     rows: Annotated[int, Field("rows", _COUNT)]
     chosen: Annotated[bool, Field("chosen", FLAG)]
+    unknown: Annotated[bool, Field("unknown", FLAG, default=False)] = False
+
+
+@value
+class ClassListColumn:
+    """A column that may hold the name, or a part of it.
+
+    :param example: its first cell.
+    :param likely: whether its cells look like names.
+    """
+
+    heading: Annotated[str, Field("heading", string)]
+    example: Annotated[str, Field("example", string)]
+    likely: Annotated[bool, Field("likely", FLAG, default=False)] = False
 
 
 @value
@@ -137,7 +156,9 @@ class ClassListRead(Reply):
     :param guessed: the headings of those that were read as a status only because of their cells.
     :param ignored: the other headings.
     :param left_out: the rows that give no access. They are not among the ``entries``.
-    :param groups: with ``adding``, the groups among which a user may choose. They don't change the other fields.
+    :param groups: the groups among which a user may choose. With ``adding``, a row is ``left_out`` unless all
+        its groups are chosen.
+    :param name_columns: empty, unless the user must say which of these columns hold the name.
     """
 
     entries: Annotated[tuple[ClassListEntry, ...], objects_field("entries", ClassListEntry)]
@@ -149,6 +170,9 @@ class ClassListRead(Reply):
         tuple[ClassListEntry, ...], objects_field("left_out", ClassListEntry, default=())
     ] = ()
     groups: Annotated[tuple[ClassListGroup, ...], objects_field("groups", ClassListGroup, default=())] = ()
+    name_columns: Annotated[
+        tuple[ClassListColumn, ...], objects_field("name_columns", ClassListColumn, default=())
+    ] = ()
 
 
 @operation("ler lista", "read_class_list", result=ClassListRead, budget=budgets.NAMES, safe=False)
@@ -156,7 +180,8 @@ class ClassListRead(Reply):
 class ReadClassList(Query):
     """A request for the people in a class list: names, or a table with a person in each row.
 
-    :param adding: whether these people will get access. Only then do roles and end dates leave rows out.
+    :param adding: whether these people will get access. Only then do groups and end dates leave rows out.
+    :param name_columns: the headings of the columns that hold the name, if a reply has asked for them.
     """
 
     tariff = Tariff.RESENT
@@ -164,6 +189,9 @@ class ReadClassList(Query):
     user: Annotated[str, OPTIONAL_USER]
     text: Annotated[str, Field("texto text", _text)]
     adding: Annotated[bool, Field("adding", is_true, default=False)] = False
+    name_columns: Annotated[
+        tuple[str, ...], Field("name_columns", list_of(_typed, NAME_COLUMNS_MAX), ())
+    ] = ()
 
 
 @value

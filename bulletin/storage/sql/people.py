@@ -37,6 +37,8 @@ def class_list_page(selection: ClassList) -> ClassListPage:
             reveals_claims=selection.reveals_claims,
             adding=selection.adding,
             today=selection.today,
+            is_team=selection.is_team,
+            name_columns=selection.name_columns,
         )
     except (ListTooLong, ListTooSlow) as error:
         return ClassListPage((), more=False, is_overdue=isinstance(error, ListTooSlow))

@@ -13,6 +13,7 @@ from bulletin.core.operations.bots import Bot, BotList, Updates
 from bulletin.core.operations.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
 from bulletin.core.operations.contact import ContactChecked, ContactPreview, Unsupervised
 from bulletin.core.operations.directory import (
+    ClassListColumn,
     ClassListEntry,
     ClassListGroup,
     ClassListRead,
@@ -174,9 +175,10 @@ EXAMPLES = {
     MovePreview: MovePreview(("ana",), ("bia",)),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
     ClassListRead: ClassListRead(
-        (ClassListEntry("Ana", (), partial=True, groups=(0,)),),
+        (ClassListEntry("Ana", (), partial=True, groups=(0,), role="owner"),),
         (),
-        groups=(ClassListGroup("Perfil", "", 1, False),),
+        groups=(ClassListGroup("Perfil", "", 1, False, True),),
+        name_columns=(ClassListColumn("Nom", "Dupont", True),),
     ),
     Scheduled: Scheduled(7, 2e9),
     Later: Later(

@@ -9,6 +9,7 @@ from bulletin.cli.admin.importer.phone_numbers import has_phone_number
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import visible_form, writable_name
 from bulletin.core.class_lists.headings import Column, Header
+from bulletin.core.class_lists.languages import any_language
 from bulletin.core.class_lists.rows import Row
 from bulletin.core.class_lists.table import TITLE_ROWS_MAX, split_table
 from bulletin.core.errors import N_, Refusal
@@ -22,12 +23,8 @@ _COMMENT: Final = re.compile(r"\s*#(?: .*|[^=,;\t]*)")
 _THREE_CELLS: Final = re.compile(r"(?:\s*+[^=;\t]++[;\t]){2}|(?:[^=,]++,(?! )){2}")
 """Matches a row in which any ``=`` comes after the second cell, unlike ``Souza, Ana, mãe = ana``."""
 
-_NEW_WORDS: Final = frozenset({"new", "novo", "to", "para", "depois", "board", "mural"})
-_HEADING_WORDS: Final = _NEW_WORDS | {
-    *("old", "antigo", "from", "de", "antes", "original", "whatsapp", "slack", "in", "on", "the", "no", "do"),
-    *("name", "nome", "user", "username", "usuario", "login", "account", "conta", "author", "autor"),
-    *("contact", "contato", "phone", "telefone"),
-}
+_NEW_WORD: Final = re.compile(any_language(lambda each: each.renaming.new))
+_HEADING_WORD: Final = re.compile(f"{_NEW_WORD.pattern}|" + any_language(lambda each: each.renaming.other))
 
 _CONTACT_AS_NAME: Final = N_(
     "Line {line} of {file} would rename somebody to {name}, which looks like a phone number or an e-mail "
@@ -128,10 +125,14 @@ def _header_columns(row: Row) -> _Columns | None:
     words = {index: set(words_of(cell)) for index, cell in enumerate(row.cells) if cell}
     header = Header(row)
     names, users = header.find(Column.NAME), header.find(Column.USER)
-    headings = [i for i, each in words.items() if i in names + users or (each and each <= _HEADING_WORDS)]
+    headings = [
+        i
+        for i, each in words.items()
+        if i in names + users or (each and all(map(_HEADING_WORD.fullmatch, each)))
+    ]
     if len(headings) < 2 or words[headings[0]] == words[headings[1]]:  # `Aluno;aluno` is a pair
         return None
-    labeled = [index for index in headings if words[index] & _NEW_WORDS]
+    labeled = [index for index in headings if any(map(_NEW_WORD.fullmatch, words[index]))]
     labeled += [index for index in headings[1:] if index in users]
     new = labeled[0] if labeled else headings[1]
     return _Columns([next(index for index in headings if index != new), new], is_guess=not labeled)

@@ -272,6 +272,8 @@ class ClassList:
     reveals_claims: bool = False
     today: str = ""
     adding: bool = False
+    is_team: bool = False
+    name_columns: tuple[str, ...] = ()
 
 
 Selection = (

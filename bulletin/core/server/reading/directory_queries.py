@@ -13,16 +13,18 @@ from bulletin.core.board.guest_checks import may_converse
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
-from bulletin.core.board.settings import ADMINISTRATOR, MAY_INVITE, PASSWORD, READ_POSITION
+from bulletin.core.board.settings import ADMINISTRATOR, MAY_INVITE, PASSWORD, PURPOSE, READ_POSITION, TEAM
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.class_lists.groups import Choice
 from bulletin.core.class_lists.reader import Entry
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,
+    ClassListColumn,
     ClassListEntry,
     ClassListGroup,
     ClassListRead,
@@ -174,7 +176,10 @@ def _read_class_list(board: StateMachine, request: Request, query: ReadClassList
         request.auth_method is AuthMethod.TOKEN and bool(board.settings.get(MAY_INVITE, request.user))
     )
     today = datetime.fromtimestamp(request.time, UTC).date().isoformat()
-    selection = ClassList(query.text, board.names, reveals_claims, today, query.adding)
+    is_team = board.settings.get(PURPOSE) == TEAM
+    selection = ClassList(
+        query.text, board.names, reveals_claims, today, query.adding, is_team, query.name_columns
+    )
     return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
 
 
@@ -188,13 +193,17 @@ def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage
     def to_wire(entry: Entry) -> ClassListEntry:
         # Somebody may have been erased while the list was being read.
         users = tuple(entry.users) if all(map(board.names.is_listed, entry.users)) else ()
-        return ClassListEntry(entry.text, users, entry.is_partial, entry.status, entry.groups)
+        return ClassListEntry(entry.text, users, entry.is_partial, entry.status, entry.groups, entry.role)
 
     entries, left_out = tuple(map(to_wire, page.reading.entries)), tuple(map(to_wire, page.reading.left_out))
     choosable = chain(entries, (each for each in left_out if each.groups))
     people = _profiles(board, request, (user for each in choosable for user in each.users))
-    groups = tuple(ClassListGroup(*each) for each in page.reading.groups)
-    return ClassListRead(entries, people, *page.reading.columns, left_out, groups)
+    groups = tuple(
+        ClassListGroup(each.heading, each.value, each.rows, each.is_chosen, each.choice is Choice.ASK)
+        for each in page.reading.groups
+    )
+    name_columns = tuple(ClassListColumn(*each) for each in page.reading.name_columns)
+    return ClassListRead(entries, people, *page.reading.columns, left_out, groups, name_columns)
 
 
 @resolves(ListPartners, Askers.MEMBERS_AND_GUESTS)

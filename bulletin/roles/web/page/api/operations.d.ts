@@ -618,7 +618,8 @@ declare namespace Requests {
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
     & Must<'texto' | 'text', string>
-    & May<'adding', boolean>;
+    & May<'adding', boolean>
+    & May<'name_columns', string[]>;
   type Remind =
     & May<'user', string>
     & May<'canal' | 'channel' | 'name', string>
@@ -1083,18 +1084,25 @@ declare namespace Replies {
     user: string;
     name: string;
   }
+  interface ClassListColumn {
+    heading: string;
+    example: string;
+    likely?: boolean;
+  }
   interface ClassListEntry {
     entry: string;
     users: string[];
     partial?: boolean;
     status?: string;
     groups?: number[];
+    role?: string;
   }
   interface ClassListGroup {
     heading: string;
     value: string;
     rows: number;
     chosen: boolean;
+    unknown?: boolean;
   }
   interface ClassListRead {
     entries: ClassListEntry[];
@@ -1104,6 +1112,7 @@ declare namespace Replies {
     ignored?: string[];
     left_out?: ClassListEntry[];
     groups?: ClassListGroup[];
+    name_columns?: ClassListColumn[];
   }
   interface ContactChecked {
     allowed: boolean;

@@ -46,11 +46,12 @@ export async function loadNearPeople(store, introduced = []) {
  * Has the servers read a list of people to add. If they can't, a single cached user name still counts.
  * @param {Store} store
  * @param {string} text
+ * @param {string[]} [nameColumns] The answer to an earlier reply's `name_columns`.
  * @returns {Promise<Omit<Replies.ClassListRead, 'people'>>}
  */
-export async function readClassList({ user, directory }, text) {
+export async function readClassList({ user, directory }, text, nameColumns) {
   try {
-    return await directory.fill(() => write('read_class_list', { user, text, adding: true }));
+    return await directory.fill(() => write('read_class_list', { user, text, adding: true, name_columns: nameColumns }));
   } catch (error) {
     const entry = text.trim();
     if (/[\s,;]/.test(entry) || !directory.people.has(entry) || directory.removed.has(entry)) throw error;

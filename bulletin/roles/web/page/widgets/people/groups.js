@@ -24,17 +24,26 @@ export class GroupChooser {
    * @param {Partial<Replies.ClassListRead>} table
    */
   show({ entries = [], left_out: leftOut = [], groups = [] }) {
-    // A row that only its role leaves out has groups, and can be ticked.
+    // A row that only its groups leave out can be ticked.
     this.#rows = [...entries, ...leftOut.filter((row) => row.groups).map((row) => ({ ...row, status: '' }))];
     this.#boxes = groups.map(({ chosen }) => element('input', { type: 'checkbox', checked: chosen }));
     const labels = groups.map(({ value, rows }, index) =>
-      element('label', { className: 'tick' }, this.#boxes[index], element('bdi', {}, value || say('emptyGroup')), ' ', element('span', { className: 'muted' }, `(${rows})`)));
+      element('label', { className: 'tick' }, this.#boxes[index], element('bdi', {}, value === '...' ? say('otherGroup') : value || say('emptyGroup')), ' ', element('span', { className: 'muted' }, `(${rows})`)));
     const headings = new Set(groups.map(({ heading }) => heading));
     this.element.replaceChildren(...[...headings].map((heading) =>
       element('fieldset', {}, element('legend', {}, say('groups', { heading })), ...labels.filter((_, index) => groups[index].heading === heading))));
     this.element.hidden = !groups.length;
     let ticked = this.#ticked();
-    this.element.onchange = () => this.changed(ticked, (ticked = this.#ticked()));
+    const follow = () => this.changed(ticked, (ticked = this.#ticked()));
+    this.element.onchange = follow;
+    const unknown = this.#boxes.filter((_, index) => groups[index].unknown);
+    const onclick = () => {
+      for (const box of unknown) box.checked = true;
+      follow();
+    };
+    if (unknown.length) {
+      this.element.prepend(element('p', {}, say('unknownGroups'), ' ', element('button', { type: 'button', className: 'plain', onclick }, say('tickAll'))));
+    }
     return ticked;
   }
 

@@ -7,6 +7,7 @@ import { PeopleFinder } from '../../model/names/finder.js';
 import { repair } from '../../model/pasting/repair.js';
 import { readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
+import { orOfferReload } from '../lazy.js';
 import { reason } from '../question.js';
 import { avatar } from './avatar.js';
 import { GroupChooser } from './groups.js';
@@ -48,6 +49,7 @@ export class PeoplePicker {
    */
   #table = {};
   #groups = new GroupChooser((before, after) => this.#regroup(before, after));
+  #question = element('div');
   #chips = element('ul', { 'aria-label': say('chosen') });
   #list = element('ul', { role: 'listbox', 'aria-label': say('suggestions'), tabIndex: -1, hidden: true });
   #nobody = element('p', { className: 'muted nobody', role: 'status' });
@@ -71,7 +73,7 @@ export class PeoplePicker {
     });
     const field = element('div', { className: 'chips', onclick: () => this.input.focus() }, this.#chips, this.input);
     /** @type {HTMLElement} */
-    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#groups.element, this.#report, this.#nobody);
+    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#question, this.#groups.element, this.#report, this.#nobody);
     this.input.oninput = () => (SEPARATOR.test(this.input.value) ? this.#take(this.input.value) : this.#suggest());
     this.input.onpaste = (event) => this.#paste(event);
     this.input.onkeydown = (event) => this.#key(event);
@@ -94,6 +96,7 @@ export class PeoplePicker {
     this.#problems.clear();
     this.#table = {};
     this.#groups.show({});
+    this.#question.replaceChildren();
     this.#reading = new Set();
     this.#failure = '';
     this.#search.update(null);
@@ -125,10 +128,11 @@ export class PeoplePicker {
    * Chooses the people in a list, and returns whether each of its entries named one person.
    * @param {string} text
    * @param {string} [completion] Who is chosen if the text is nobody's whole name.
+   * @param {string[]} [nameColumns]
    */
-  async #take(text, completion) {
+  async #take(text, completion, nameColumns) {
     const reading = this.#reading;
-    const done = text.trim() ? this.#read(text, completion) : Promise.resolve(true);
+    const done = text.trim() ? this.#read(text, completion, nameColumns) : Promise.resolve(true);
     reading.add(done);
     this.input.value = this.#failure = '';
     this.#show();
@@ -141,12 +145,25 @@ export class PeoplePicker {
   /**
    * @param {string} text
    * @param {string} [completion]
+   * @param {string[]} [nameColumns]
    */
-  async #read(text, completion) {
+  async #read(text, completion, nameColumns) {
     const reading = this.#reading;
     try {
-      const table = await readClassList(this.board, text);
+      const table = await readClassList(this.board, text, nameColumns);
+      const asking = table.name_columns && await orOfferReload(import('./name-columns.js'));
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
+      if (asking || table.used) {
+        const answer = (/** @type {string[]} */ headings) => {
+          this.input.focus();
+          this.#take(text, undefined, headings);
+        };
+        this.#question.replaceChildren(asking ? asking.nameColumnsQuestion(table.name_columns, answer) : '');
+      }
+      if (table.name_columns) {
+        this.#groups.show((this.#table = {}));
+        return false;
+      }
       const ignored = table.ignored?.filter((each) => !table.groups?.some(({ heading }) => heading === each));
       if (table.used) this.#table = { ...table, ignored: ignored?.length ? ignored : undefined };
       const entries = table.used ? this.#groups.show(table) : table.entries;

@@ -7,8 +7,9 @@ from typing import Final
 
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.class_lists.headings import Column, Header
+from bulletin.core.class_lists.languages import any_language
 from bulletin.core.class_lists.rows import keyword
-from bulletin.core.class_lists.status import Status, is_likely_status, is_ordinary, meaning
+from bulletin.core.class_lists.status import NO, YES, Status, is_likely_status, is_ordinary, meaning
 
 _KINDS: Final = {
     *(Column.NAME, Column.SURNAME, Column.EMAIL),
@@ -16,20 +17,10 @@ _KINDS: Final = {
     *(Column.SPACE, Column.SECTION, Column.TITLE),
     *(Column.ROLE, Column.ROLE_ID, Column.ROLE_TYPE),
 }
-_CLASS: Final = (
-    "course|class|section|subject|groups?|cohort|program(me)?|school|campus|department|institution"
-    "|curso|turma|disciplina|componente(curricular)?|grupos?|serie|turno|escola|polo|departamento|instituicao"
-)
-_HEADING: Final = re.compile(
-    "#|n|no|number|numero|identifier|codigo|cpf|rg|(sis|integration)(user|login)?id"
-    "|(sortable|preferred|legal)name|nome(social|civil|deexibicao)|(nomed[ao])?(mae|pai|responsavel)"
-    "|(datade)?nascimento|dateofbirth|birth(date|day)|sexo?|gender|genero"
-    "|address|city|country|(phone|mobile)(number)?|endereco|bairro|cidade|uf|cep|telefone|celular"
-    "|email(academico|institucional|pessoal)|latestspace|ultimoespaco"
-    f"|((nome|codigo)(d[ao])?)?({_CLASS})(name|title|code|id)?"
-)
+_HEADING: Final = re.compile(any_language(lambda each: each.headings.descriptive))
+_INCIDENTAL: Final = re.compile(any_language(lambda each: each.headings.incidental))
 _CODE: Final = re.compile(r"\d{5}|\d ?[^\W\d]|[^\W\d][ -]?\d")
-_MARK: Final = re.compile(r"[x\W]*|ok|s|sim|n|nao|y|yes|no|true|false|verdadeiro|falso|0|1")
+_MARK: Final = re.compile(rf"[x\W]*|ok|{YES}|{NO}")
 """The keywords with which people tick rows, including symbols such as ✓."""
 _ADDRESS: Final = re.compile(r"\S@\S")
 _ABBREVIATION_LENGTH_MAX: Final = 4
@@ -39,6 +30,15 @@ _ABBREVIATION_LENGTH_MAX: Final = 4
 def has_descriptive_heading(header: Header, index: int) -> bool:
     """Return whether a column's heading is that of a name, an identifier, an address, a class or the like."""
     return header.kinds.get(index) in _KINDS or bool(_HEADING.fullmatch(header.keywords[index]))
+
+
+def has_incidental_heading(header: Header, index: int) -> bool:
+    """Return whether a column holds grades, or a system's bookkeeping. Those keep nobody out of a class."""
+    return bool(_INCIDENTAL.fullmatch(header.keywords[index]))
+
+
+def is_mark(cell: str) -> bool:
+    return bool(_MARK.fullmatch(keyword(cell)))
 
 
 def has_selecting_cells(cells: Sequence[str]) -> bool:
@@ -83,11 +83,11 @@ def has_descriptive_cells(cells: Sequence[str], labels: Container[str], *, may_b
     filled = set(cells) - {""}
     described = {each for each in filled if each in labels or _ADDRESS.search(each)}
     if 2 * len(filled) > len(cells):
-        described.update(filter(_is_full_name, filled))
+        described.update(filter(is_full_name, filled))
     if may_be_spaces or all(cells):
         described.update(filter(_CODE.search, filled))
     return len(set(cells)) <= 1 or 2 * len(described) > len(filled)
 
 
-def _is_full_name(cell: str) -> bool:
+def is_full_name(cell: str) -> bool:
     return sum(word[0].isupper() for word in cell.split()) > 1
