@@ -70,7 +70,14 @@ async def pin(host: CommandContext, channel: str, seq: int | None, *, remove: bo
         return
     if remove:
         raise UsageError(N_("--remove needs the number of a post"))
-    posts = (await host.board.pins(channel)).posts
+    page = await host.board.pins(channel)
+    posts = list(page.posts)
+    if page.more:  # A reply has room for only a few long posts.
+        listed = {post.seq for post in posts}
+        pinned = (await host.board.settings(channel))["fixados"]
+        posts += filter(
+            None, [await host.board.find_post(channel, each) for each in pinned if each not in listed]
+        )
     for post in reversed(posts):
         await show_post(host, post)
     if not posts:
