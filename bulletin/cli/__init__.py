@@ -21,6 +21,7 @@
     lists/, archive                   read files of people; read a folder or a ZIP within limits
     output, progress                  print results, and show progress
     pasted_tables                     aligns the cells of a pasted table for a terminal
+    spreadsheets                      writes tables in which no name is a formula
     post_warnings                     warns of unreachable mentions, archives and unprotected inboxes
     anonymity                         keeps an anonymous asker's name out of their own thread
     outage_notice, start_advice       report outages, and name the command that starts a missing role

@@ -27,6 +27,7 @@ from bulletin.cli.lists.preview import describe_columns, notify_of_encodings
 from bulletin.cli.members import report_revoked
 from bulletin.cli.output import name_list
 from bulletin.cli.progress import with_progress
+from bulletin.cli.spreadsheets import as_cell, table_line
 from bulletin.core.board.settings import BANNED
 from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_
@@ -38,7 +39,6 @@ from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
-from bulletin.runtime.escape import escape_controls
 from bulletin.storage.offline.offline_reader import find_server_directories
 from bulletin.system import SYSTEM
 
@@ -58,16 +58,11 @@ async def list_latest_spaces(admin: Admin) -> None:
         each for each in (await fetch_accounts(admin)).accounts if not (each.is_erased or each.person.owner)
     ]
     headings = N_("user"), N_("latest space"), N_("display name")
-    admin.show.line("\t".join(map(admin.show.language.of_keywords.translate, headings)))
+    admin.show.line(table_line(map(admin.show.language.of_keywords.translate, headings), "\t"))
     for each in sorted(accounts, key=lambda each: (each.latest_space, each.name)):
         cells = each.name, each.latest_space, each.person.display_name
-        line = "\t".join(map(_as_cell, cells))
+        line = table_line(cells, "\t")
         admin.show.result([line], user=cells[0], latest_space=cells[1] or None, display_name=cells[2] or None)
-
-
-def _as_cell(text: str) -> str:
-    """Escape a text that a spreadsheet would run as a formula, or read as quoted."""
-    return "'" * text.startswith(tuple('=+-@"')) + escape_controls(text)
 
 
 async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
@@ -184,7 +179,7 @@ async def remove_or_erase_listed(
     notify_of_encodings(show, {file: encoding})
     accounts = (await fetch_accounts(admin)).accounts
     spellings = {name for each in accounts for name in _spellings(each)}
-    labels = {_as_cell(cell) for each in accounts for cell in (each.latest_space, each.person.display_name)}
+    labels = {as_cell(cell) for each in accounts for cell in (each.latest_space, each.person.display_name)}
     leavers = read_leavers(
         text,
         spellings,
@@ -297,7 +292,7 @@ async def _erase_listed(admin: Admin, chosen: Mapping[str, Account]) -> None:
 
 
 def _spellings(account: Account) -> set[str]:
-    return {account.name, _as_cell(account.name), f"@{account.name}", account.claim} - {""}
+    return {account.name, as_cell(account.name), f"@{account.name}", account.claim} - {""}
 
 
 def _match(admin: Admin, rows: Sequence[str], accounts: Iterable[Account]) -> dict[str, Account]:

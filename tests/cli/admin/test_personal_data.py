@@ -21,6 +21,7 @@ from tests.cli.answers import answer_with
 from tests.core.server.case import BYTES, PHOTO, PLAN
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
+from tests.support.spreadsheet import formulas_in
 
 NAME, BOT_KEY, HOOK_KEY = "Zuleica", "bib_" + "b" * 32, "bib_" + "h" * 32
 
@@ -139,6 +140,20 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         lines = [line for line in self.out.splitlines() if any(name in line for name in leaving)]
         self.run_command("users", "--names-from", self.write("left.txt", "\n".join(lines)), "remove", "--yes")
         self.assertEqual(self.shown("removed")[0]["users"], leaving)
+
+    def test_list_of_people_has_no_formula_and_is_read_back_with_or_without_its_header(self):
+        leaving = ["=1+1", "Ana,=1+1", "Eva;=2+3;", 'Rui; "@x"']
+        for name in "Ana,", "Eva", *leaving:
+            token = self.token(name)
+            self.done("set", user=name, token=token, setting="apelido", value=f"x;=4,-{name}")
+        self.run_command("users", "--latest-space", json_output=False)
+        self.assertEqual(formulas_in(self.out), [])
+        header, *lines = self.out.splitlines()
+        rows = [line for line in lines if "'" in line.split("\t")[0]]
+        for kept in rows, [header, *rows]:
+            file = self.write("left.txt", "\n".join(kept))
+            self.assertEqual(self.run_command("users", "--names-from", file, "remove", "--dry-run"), 0)
+            self.assertCountEqual([each["user"] for each in self.shown("plan")[0]["people"]], leaving)
 
     def test_doctor_reports_an_erasure_until_it_is_finished(self):
         def advice():

@@ -1,6 +1,5 @@
 """Issues the links with which imported authors choose their passwords, and saves them as CSV."""
 
-import csv
 import os
 from functools import partial
 from pathlib import Path
@@ -10,6 +9,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.admin.links import DEFAULT_PAGE_URL, warn_of_default_url
 from bulletin.cli.output import warn_of_early_expiry
+from bulletin.cli.spreadsheets import table_line
 from bulletin.client.links import link_url, new_link_key
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.errors import N_
@@ -27,14 +27,9 @@ async def write_links(admin: Admin, writer: Writer, names: list[str], page: str 
     )
     try:
         with _create_private(path) as file:
-            # The apostrophe keeps a spreadsheet from running a name as a formula.
-            csv.writer(file).writerows(
-                (
-                    "'" + name if name[0] in "=+-@" else name,
-                    link_url(page or DEFAULT_PAGE_URL, LinkKind.RESET, key),
-                )
-                for name, key in keys.items()
-            )
+            for name, key in keys.items():
+                url = link_url(page or DEFAULT_PAGE_URL, LinkKind.RESET, key)
+                file.write(table_line((name, url), ",") + "\r\n")
     except OSError as error:
         template = N_("Cannot write {file}: {why}. Run the same command with another file for --links.")
         raise UserError(template, file=path, why=error.strerror) from None

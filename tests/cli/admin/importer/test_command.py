@@ -26,6 +26,7 @@ from bulletin.i18n import Language, UserError
 from tests.cli.admin.importer.case import START, USERS, ImportCase, said, ts, workspace
 from tests.core.server.case import AWKWARD_CHANNEL, AWKWARD_USER
 from tests.support.board_size import on_three_servers
+from tests.support.spreadsheet import formulas_in
 
 NUMBERS = [str(number) for number in range(30)]
 
@@ -174,6 +175,12 @@ class NameTests(ImportCase):
             ["Edu"],
         )
         self.token("Dora", "minha")
+
+    def test_file_of_links_has_no_formula(self):
+        links = self.folder / "links.csv"
+        self.imports(self.chat("Eva;=2+3;", "Ana,=1+1", "=Rui"), "--links", links)
+        text = links.read_text("utf-8-sig")
+        self.assertEqual((formulas_in(text), [*map(len, csv.reader(text.splitlines()))]), ([], [2, 2, 2]))
 
     def test_links_are_also_for_authors_whom_an_earlier_import_has_locked(self):
         self.token("ana")
