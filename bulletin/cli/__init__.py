@@ -13,6 +13,7 @@
     posting, reading, polls           write posts; show and follow them; vote
     finding, threads, unread          search, pins and mentions; threads; unread posts
     channels, moderation              list and create channels; change their settings
+    guests                            a guest's end date; what a link lets its holder read
     members, profile                  lists of people and group conversations; names and notifications
     blocking, reports, quiet          ``block`` and ``unblock``; ``report`` and ``reports``; ``quiet``
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from bulletin.cli.arguments import CHANNEL, NAME_WORDS
+from bulletin.cli.guests import guest_fields, guest_status
 from bulletin.cli.output import CommandContext
 from bulletin.cli.parser import Argument, command
 from bulletin.client.conversations import GROUPS
@@ -142,7 +143,10 @@ async def people(host: CommandContext, text: str | None = None) -> None:
             (muted_until, N_("muted")),
             (person.is_removed, N_("removed")),
         )
-        noted = ", ".join(host.show.translate(note) for applies, note in notes if applies)
+        status = guest_status(host.show, person, host.now().wall)
+        noted = ", ".join(
+            filter(None, [status, *(host.show.translate(note) for applies, note in notes if applies)])
+        )
         label = escape_controls(with_display_name(person.name, person.display_name))
         host.show.result(
             [f"{label}: {noted}" if noted else label],
@@ -152,4 +156,5 @@ async def people(host: CommandContext, text: str | None = None) -> None:
             administrator=person.is_administrator,
             muted_until=muted_until,
             removed=person.is_removed,
+            **guest_fields(person),
         )

@@ -68,7 +68,7 @@ from bulletin.core.operations.directory import (
 )
 from bulletin.core.operations.home import Home, Question, QuestionChannel
 from bulletin.core.operations.logins import Grant, GrantList
-from bulletin.core.operations.people_replies import About, Link, LinkChecked, Person
+from bulletin.core.operations.people_replies import About, GuestTerms, Link, LinkChecked, Person
 from bulletin.core.operations.receipts import SeenBy
 from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
 from bulletin.core.operations.reports import Report, Reported
@@ -103,6 +103,7 @@ __all__ = [
     "Grant",
     "GrantKind",
     "GrantList",
+    "GuestTerms",
     "Home",
     "Link",
     "LinkChecked",

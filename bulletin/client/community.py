@@ -1,6 +1,7 @@
 """The coroutines of `Board` that run a community: setup, people, links, pins, threads and mentions."""
 
 from abc import ABC, abstractmethod
+from collections.abc import Iterable
 from typing import Any, Final
 
 from bulletin.client.connection import AnyResult, BoardConnection
@@ -14,6 +15,8 @@ from bulletin.core.board.settings import (
     CHANNEL_POLICY,
     CONTACT_RULE,
     DISPLAY_NAME,
+    GUEST,
+    GUEST_UNTIL,
     MUTED_CONVERSATION,
     NOTIFY,
     PAGE_URL,
@@ -90,6 +93,18 @@ class CommunityOperations(ABC):
         """Let a removed user log in again. Their roles are not restored."""
         await self.set(BANNED, None, which=name)
 
+    async def make_guest(self, name: str, until: float | None = None) -> None:
+        """Let a user read only the channels in which they have a role. This revokes their webhooks.
+
+        :param until: when their access ends, in seconds since the epoch. None removes an earlier end.
+        """
+        await self.set(GUEST, True, which=name)
+        await self.set(GUEST_UNTIL, until, which=name)
+
+    async def make_member(self, name: str) -> None:
+        """Let a guest read all public channels, without an end."""
+        await self.set(GUEST, None, which=name)
+
     async def audit_log(self) -> list[dict[str, Any]]:
         """Return what administrators and moderators have done, oldest first."""
         shown = await self.ask(ShowSettings(_LEVEL, self.user, "", audit_log=True), SettingsShown)
@@ -105,6 +120,18 @@ class CommunityOperations(ABC):
         """Create an invitation that makes one person a teacher, by default within seven days."""
         return await self._create_link(LinkKind.INVITE, "", days, for_teacher=True)
 
+    async def create_guest_invitation(
+        self, channels: Iterable[str] = (), *, until: float | None = None, days: int | None = None
+    ) -> NewLink:
+        """Create an invitation for guests, who can read only these public channels.
+
+        :param until: when their access ends, in seconds since the epoch.
+        """
+        names = (channels,) if isinstance(channels, str) else tuple(channels)
+        return await self._create_link(
+            LinkKind.INVITE, "", days, for_guests=True, channels=names, guest_until=until or 0.0
+        )
+
     async def accept_invitation(self, key: str) -> None:
         """Become a teacher with the key of a teacher's invitation. It needs a login, and uses the link up."""
         await self.ask(AcceptInvitation(self.user, key), Noted)
@@ -117,7 +144,7 @@ class CommunityOperations(ABC):
         page, key = (await self.settings(mine=True)).get(PAGE_URL) or "", new_link_key()
         request = requests.CreateLink(self.user, kind, key, which, days, **options)
         created = await self.ask(request, replies.LinkCreated)
-        return NewLink(created.id, key, link_url(page, kind, key), created.days_behind)
+        return NewLink(created.id, key, link_url(page, kind, key), created.days_behind, created.guests)
 
     async def links(self, space: str = "") -> tuple[replies.Link, ...]:
         """Return the board's valid links, or a space's join links."""

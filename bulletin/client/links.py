@@ -5,6 +5,7 @@ from secrets import token_urlsafe
 import attrs
 
 from bulletin.core.board.access.links import LinkKind
+from bulletin.core.operations.people_replies import GuestTerms
 
 
 @attrs.frozen
@@ -14,12 +15,14 @@ class NewLink:
     :param id: identifies the link when it is listed or revoked.
     :param address: the URL to hand out, or only its path if the board doesn't know the URL of its web page.
     :param days_behind: how many days early the link may expire, because the board's date is behind.
+    :param guests: what new accounts can read if they are guests, or None if they are members.
     """
 
     id: str
     key: str
     address: str
     days_behind: int = 0
+    guests: GuestTerms | None = None
 
 
 def new_link_key() -> str:

@@ -746,7 +746,7 @@ class Reason(Enum):
         "regra_sem_escolha",
         N_(
             "On a team's board, a join rule must say whom it admits. Choose members, who read all public "
-            "channels, or guests."
+            "channels, or guests, with --admit-as."
         ),
     )
     NEEDS_NO_APPROVAL = (

@@ -80,7 +80,8 @@ login [--password] [--new-password] [--invite abc] ana
 """
 
 ADMIN_LINES = """
-invite [--days 2] [--teacher] [--list] [--revoke 0123abcd]
+invite [--days 2] [--teacher] [--guest] [--list] [--revoke 0123abcd]
+invite --guest [--channel geral] [--until 2099-01-01]
 webhooks [--channel geral]
 users [--latest-space]
 users [--keep-webhooks] bia remove
@@ -89,9 +90,9 @@ users [--names-from people.csv] remove
 users --names-from people.csv [--columns user=parent_name] [--ignore-columns next,parent_name] erase
 users --names-from people.csv --ignore-columns next,parent_name [--skip-lines 2] [--dry-run] [--yes] erase
 contact [--yes] classmates
-sso setup [--label a] [--admit a=b] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
-sso optional [--label a] [--admit a=b] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
-sso require --yes [--label a] [--admit a=b] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
+sso setup [--label a] [--admit a=b] [--admit-as guests] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
+sso optional [--label a] [--admit a=b] [--admit-as guests] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
+sso require --yes [--label a] [--admit a=b] [--admit-as guests] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
 sso require [--yes]
 sso off [--yes]
 mail on [--times 07:00] [--zone Asia/Tokyo] [--sso-addresses verified]

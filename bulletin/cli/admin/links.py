@@ -1,9 +1,11 @@
 """The commands ``setup`` and ``invite``, which issue links that are opened in a browser."""
 
-from typing import Final
+from math import ceil
+from typing import Any, Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.guests import LAST_DAY, link_fields, say_what_link_opens
 from bulletin.cli.output import format_time, warn_of_early_expiry
 from bulletin.cli.parser import command
 from bulletin.client.links import link_url, new_link_key
@@ -12,11 +14,12 @@ from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.operations.people import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
-from bulletin.core.operations.people_replies import About, LinkCreated, LinkList
+from bulletin.core.operations.people_replies import About, Link, LinkCreated, LinkList
 from bulletin.core.operations.table import ReadLevel
 from bulletin.roles.supervisor.banner import qr_code
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import FLAG, Option, integer
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 
 DEFAULT_PAGE_URL: Final = "http://127.0.0.1:5559"
 """The base of a link if the URL of the web UI is not set."""
@@ -29,21 +32,24 @@ _KIND_NAMES: Final = {
 
 
 async def issue_link(
-    admin: Admin, kind: LinkKind, *, user: str = "", days: int | None = None, for_teacher: bool = False
+    admin: Admin, kind: LinkKind, *, user: str = "", days: int | None = None, **fields: Any
 ) -> str:
     """Issue a link and return it. Only the link goes to standard output, so that a script can capture it.
 
     :param user: whose password a reset link resets.
     :param days: for how long the link works; None for the default of its kind.
+    :param fields: further fields of `CreateLink`.
     """
     page, key = (await fetch_settings(admin))[PAGE_URL], new_link_key()
-    created = await send_request(admin, CreateLink("", kind, key, user, days, for_teacher=for_teacher))
+    created = await send_request(admin, CreateLink("", kind, key, user, days, **fields))
     assert isinstance(created, LinkCreated)
     link = link_url(page or DEFAULT_PAGE_URL, kind, key)
-    admin.show.result([link], id=created.id, link=link)
+    admin.show.result([link], id=created.id, link=link, **link_fields(created.guests))
     warn_of_early_expiry(admin.show, created.days_behind)
     if not page:
         warn_of_default_url(admin)
+    if kind is LinkKind.INVITE:
+        say_what_link_opens(admin.show, created.guests)
     return link
 
 
@@ -88,11 +94,24 @@ async def setup(admin: Admin) -> None:
             str(DEFAULT_DAYS[LinkKind.INVITE]),
         ),
         Option("teacher", FLAG, N_("invite one person, who becomes a teacher")),
+        Option("guest", FLAG, N_("invite guests, who read only the channels that they are added to")),
+        Option(
+            "channel",
+            OptionType(lambda text: [each.removeprefix("#") for each in text.split("\0")], repeatable=True),
+            N_("with --guest: a public channel that they can read; repeat it for more"),
+        ),
+        Option("until", LAST_DAY, N_("with --guest: the last day of their access, as YYYY-MM-DD")),
         Option("list", FLAG, N_("show the setup, invitation and reset links that still work")),
         Option("revoke", TEXT, N_("revoke the link with this id (see --list)")),
     ),
 )
-async def invite(admin: Admin, days: int, revoke: str | None, **flags: bool) -> None:
+async def invite(
+    admin: Admin, days: int, revoke: str | None, channel: list[str] | None, until: float | None, **flags: bool
+) -> None:
+    if (channel or until) and not flags["guest"]:
+        raise UsageError(N_("--channel and --until work only with --guest"))
+    if flags["guest"] and flags["teacher"]:
+        raise UsageError(N_("use either --guest or --teacher, not both"))
     if revoke is not None and flags["list"]:
         raise UsageError(N_("use either --list or --revoke, not both"))
     if revoke is not None:
@@ -107,7 +126,9 @@ async def invite(admin: Admin, days: int, revoke: str | None, **flags: bool) -> 
             N_("The first person to accept this invitation becomes a teacher. Send it privately.")
         )
     else:
-        link = await issue_link(admin, LinkKind.INVITE, days=days)
+        terms = {"for_guests": flags["guest"], "channels": tuple(channel or ()), "guest_until": until or 0.0}
+        link = await issue_link(admin, LinkKind.INVITE, days=days, **terms)
+        days = min(days, ceil((until - admin.now().wall) / 86_400)) if until else days
         if code := qr_code(link):
             admin.show.line(code)
         admin.show.notice(
@@ -125,13 +146,20 @@ async def _list_links(admin: Admin) -> None:
     rows = []
     for link in reply.links:
         user, creator = link.which or None, link.creator or None
-        mark = {"teacher": True} if link.for_teacher else {}
+        mark = {"teacher": True} if link.for_teacher else link_fields(link.guests)
         admin.show.record(
             id=link.id, kind=link.kind, user=user, creator=creator, expires=link.expires, **mark
         )
-        kind = admin.show.translate(N_("teacher") if link.for_teacher else _KIND_NAMES[link.kind])
-        rows.append((link.id, kind, user or "-", creator or "-", format_time(link.expires)))
+        kind = N_("teacher") if link.for_teacher else N_("guest") if link.guests else _KIND_NAMES[link.kind]
+        cells = user or "-", creator or "-", format_time(link.expires), _readable(admin, link)
+        rows.append((link.id, admin.show.translate(kind), *cells))
     if rows:
-        admin.print_table(("ID", N_("kind"), N_("user"), N_("created by"), N_("expires")), rows)
+        admin.print_table(("ID", N_("kind"), N_("user"), N_("created by"), N_("expires"), N_("opens")), rows)
     else:
         admin.show.say(N_("There are no links."))
+
+
+def _readable(admin: Admin, link: Link) -> str:
+    if link.guests is not None:
+        return escape_controls(", ".join(link.guests.channels)) or "-"
+    return admin.show.translate(N_("all public channels")) if link.kind is LinkKind.INVITE else "-"

@@ -19,7 +19,7 @@ from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import YES, Argument, command, subcommand
-from bulletin.core.board.identity_provider import LOGIN_DAYS_MAX, split_join_rule
+from bulletin.core.board.identity_provider import AS_GUESTS, AS_MEMBERS, LOGIN_DAYS_MAX, split_join_rule
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
 from bulletin.core.errors import N_, Reason
 from bulletin.core.operations.sso import (
@@ -38,7 +38,7 @@ from bulletin.i18n import UserError
 from bulletin.monitoring.checks.verdicts import Finding
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.option_types import Option, OptionType, integer
+from bulletin.runtime.option_types import Option, OptionType, choice, integer
 
 CHECK_TIMEOUT_SECONDS: Final = 60.0
 
@@ -109,7 +109,7 @@ async def _configure(
     yes: bool,
     **options: Any,
 ) -> None:
-    names = {"admit": "join_rule", "login_days": "days"}
+    names = {"admit": "join_rule", "admit_as": "join_as", "login_days": "days"}
     changes = {names.get(name, name): given for name, given in options.items() if given is not None}
     client = [each.strip() for each in (issuer, client_id) if each is not None]
     if len(client) == 1 or not all(client):
@@ -152,6 +152,11 @@ _PROVIDER_OPTIONS: Final = (
         N_(
             "CLAIM=VALUE with which people join without an invitation; repeat it for more values; - removes it"
         ),
+    ),
+    Option(
+        "admit-as",
+        choice(AS_MEMBERS, AS_GUESTS),
+        N_("whether those people are members, who read all public channels, or guests"),
     ),
     Option(
         "name-claim",
@@ -235,8 +240,8 @@ async def _change(
         await admin.warn_and_confirm(warning, yes=yes)
     if action == "require":
         await _confirm_requiring(admin, new, yes=yes)
-    fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri", "claims"))
-    await send_request(admin, SetProvider("", **fields))
+    fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri", "claims", "join_as"))
+    await send_request(admin, SetProvider("", **fields, join_as=changes.get("join_as", "")))
     if client:
         admin.show.notice(
             N_("Start every web role with the client secret in BULLETIN_SSO_SECRET, and try a login.")
@@ -291,10 +296,7 @@ async def _show(admin: Admin) -> ProviderShown:
         say(N_("It is optional: passwords also work. Days per login: {days}"), **values)
     is_invite_only = (await fetch_settings(admin))[POLICY] == INVITE_ONLY
     if provider.join_rule:
-        claim, admitted = split_join_rule(provider.join_rule)
-        for each in admitted:
-            template = N_("People with the claim {join_rule} can join without an invitation.")
-            say(template, join_rule=f"{claim}={each}")
+        _show_join_rule(admin, provider, has_guests=is_invite_only)
     elif is_invite_only:
         say(N_("New accounts need an invitation."))
     if not (is_invite_only or (provider.join_rule and (provider.is_required or provider.name_claim))):
@@ -305,6 +307,17 @@ async def _show(admin: Admin) -> ProviderShown:
     if provider.name_claim:
         say(N_("The claim {name_claim} fixes new user names. Make sure that users cannot edit it."), **values)
     return provider
+
+
+def _show_join_rule(admin: Admin, provider: ProviderShown, *, has_guests: bool) -> None:
+    claim, admitted = split_join_rule(provider.join_rule)
+    for each in admitted:
+        template = N_("People with the claim {join_rule} can join without an invitation.")
+        admin.show.say(template, join_rule=f"{claim}={each}")
+    if provider.join_as == AS_GUESTS and has_guests:
+        admin.show.say(N_("They are guests, who read only the channels that they are added to."))
+    else:
+        admin.show.say(N_("They are members, who can read all public channels."))
 
 
 async def _list_unlinked(admin: Admin) -> int:

@@ -14,6 +14,7 @@ from bulletin.cli.admin.control_client import (
 )
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import export_user
+from bulletin.cli.guests import format_end, guest_fields, parse_last_day
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
 from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
@@ -73,6 +74,8 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         if not argument:
             raise UsageError(N_("export needs the directory to write to"))
         return argument
+    if action == "guest":
+        return None if argument is None else parse_last_day(argument)
     if action in {"admin", "teacher"} and argument in {None, "no"}:
         return True if argument is None else None
     if argument is not None:
@@ -93,6 +96,12 @@ _ACTIONS: Final = (
     Action("free", N_("remove the password, so that anybody can take the name"), options=["yes"]),
     Action("admin", N_("grant administrator rights; no revokes them"), ["[no]"]),
     Action("teacher", N_("make the user a teacher, whose links create accounts; no undoes that"), ["[no]"]),
+    Action(
+        "guest",
+        N_("let the user read only the channels where they have a role, until the end of that day"),
+        ["[YYYY-MM-DD]"],
+    ),
+    Action("member", N_("make a guest a member, who can read all public channels")),
     Action(
         "mute",
         N_("mute the user for a time such as 30min, 2h or 7d; no unmutes"),
@@ -210,6 +219,8 @@ async def _manage_user(
     elif action == "export":
         await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
         await export_user(admin, name, DIRECTORY.parse(str(value)))
+    elif action in {"guest", "member"}:
+        await _set_guest(admin, name, value, is_guest=action == "guest")
     else:
         await _apply_action(admin, name, action, value, **options)
         if delete_recent:
@@ -269,6 +280,19 @@ async def _apply_action(
         admin.show.record(user=name, teacher=bool(value))
         return
     _print_users(admin, [user])
+
+
+async def _set_guest(admin: Admin, name: str, until: Value, *, is_guest: bool) -> None:
+    await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
+    await send_request(admin, SetSetting("", settings.GUEST, "", name, is_guest or None))
+    if is_guest:
+        await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, until))
+        admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
+    else:
+        admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
+    if isinstance(until, float):
+        admin.show.say(N_("Their access ends at {time}."), time=format_end(until))
+    admin.show.record(user=name, guest=is_guest, guest_until=until)
 
 
 async def _warn_of_consequences(admin: Admin, name: str, action: str | None, value: Value) -> None:
@@ -352,6 +376,7 @@ def _user_row(admin: Admin, person: Person, sso_only: Container[str] = ()) -> Us
         "removed": person.is_removed,
         "display_name": person.display_name or None,
         **({"sso_only": True} if person.name in sso_only else {}),
+        **guest_fields(person),
     }
 
 
@@ -378,7 +403,7 @@ async def _list_users(admin: Admin) -> None:
 
 
 def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
-    say, rows = admin.show.language.translate, []
+    say, rows, guests = admin.show.language.translate, [], []
     for user in users:
         admin.show.record(**user)
         until = "-" if user["muted_until"] is None else format_time(user["muted_until"])
@@ -388,6 +413,8 @@ def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
         if user.get("sso_only"):
             password = say(N_("no"))
         rows.append((user["user"], password, administrator, until, removed, user["display_name"] or "-"))
+        end = user.get("guest_until")
+        guests.append(format_end(end) if end else say(N_("yes") if user.get("guest") else N_("no")))
     headings = (
         N_("user"),
         N_("password"),
@@ -396,4 +423,9 @@ def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
         N_("removed"),
         N_("display name"),
     )
-    admin.print_table(headings, rows)
+    if set(guests) <= {say(N_("no"))}:
+        admin.print_table(headings, rows)
+    else:
+        admin.print_table(
+            (*headings, N_("guest")), [(*row, guest) for row, guest in zip(rows, guests, strict=True)]
+        )

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.guests import link_fields, say_what_link_opens
 from bulletin.cli.last_teacher import warn_before_leaving_staff, warn_before_revocation
 from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.members import (
@@ -152,7 +153,7 @@ async def set_roles(
 
 async def create_link(client: CommandRunner, space: str, *, days: int | None, replace: bool) -> None:
     show, link = client.show, await client.board.create_join_link(space, days=days, replace=replace)
-    show.result([escape_controls(link.address)], id=link.id, link=link.address)
+    show.result([escape_controls(link.address)], id=link.id, link=link.address, **link_fields(link.guests))
     if link.address.startswith("/"):
         show.notice(N_("The URL of the web UI is not set. Put it before this link."))
     elif SYSTEM.runs_servers:  # only there is the QR library installed
@@ -162,10 +163,12 @@ async def create_link(client: CommandRunner, space: str, *, days: int | None, re
             show.line(code)
     warn_of_early_expiry(show, link.days_behind)
     checked = await client.board.check_link(link.key)
-    time = format_time(checked.expires)
+    time, provider = format_time(checked.expires), (await client.board.about()).sso
+    if checked.creates_accounts or provider:
+        say_what_link_opens(show, link.guests)
     if checked.creates_accounts:
         show.notice(N_("Anybody who has this link can join until {time}."), time=time)
-    elif provider := (await client.board.about()).sso:
+    elif provider:
         message = N_(
             "People who have an account, or whom the board admits through {provider}, can join until {time}. "
             "For anybody else, ask an administrator."
@@ -188,6 +191,8 @@ async def list_links(client: CommandRunner, space: str) -> None:
         show.record(id=link.id, creator=link.creator or None, expires=link.expires, uses=link.uses)
     if not links:
         show.notice(N_("There are no links."))
+    elif any(link.creates_accounts for link in links):
+        say_what_link_opens(show, links[0].guests)
 
 
 async def revoke(client: CommandRunner, space: str, link: str) -> None:

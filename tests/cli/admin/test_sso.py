@@ -48,6 +48,14 @@ class SsoCommandTests(LeaderCommandCase):
         self.assertEqual(self.shown("join_rule", "redirect_uri"), ["", "https://board.invalid/class/"])
         self.assertRaises(CommandLineError, self.admin, "sso", "setup", "--name-claim", "nickname")
 
+    def test_new_rule_of_a_team_says_whom_it_admits(self):
+        self.admin("policy", "invite")
+        self.admin("purpose", "team", "--yes")
+        self.assertEqual((self.admit("hd=b"), self.shown("join_rule", "join_as")), (1, ["hd=a", "members"]))
+        self.admin("sso", "setup", "--admit", "hd=b", "--admit-as", "guests")
+        self.admin("sso", "setup", "--label", "Uni")
+        self.assertEqual(self.shown("join_rule", "join_as", "label"), ["hd=b", "guests", "Uni"])
+
     def admit(self, *rules):
         return self.admin("sso", "setup", *(f"--admit={rule}" for rule in rules))[0]
 

@@ -1,5 +1,7 @@
 """Tests of ``policy``, ``users``, ``log``, ``page``, ``limits`` and ``webhooks`` against an in-memory cluster."""
 
+from datetime import datetime
+
 from bulletin.cli.admin import control_client
 from bulletin.cli.admin.audit_log import describe_entry
 from bulletin.cli.admin.command_runner import Admin
@@ -151,6 +153,31 @@ class AdminCommandTests(LeaderCommandCase):
             [(each["name"], each["approved"]) for each in shown["unsupervised"]], [("clube", True)]
         )
         self.assert_refused("sem_permissao", "channel", user="dona", token=token, channel="outro")
+
+    def test_guests_are_invited_listed_and_made_members(self):
+        self.admin("policy", "invite")
+        end = datetime(2099, 3, 2).timestamp()
+        _, [link] = self.admin("invite", "--guest", "--channel", "#geral", "--until", "2099-03-01")
+        self.assertEqual((link["channels"], link["guest_until"]), (["geral"], end))
+        self.assertEqual(self.admin("invite", "--list")[1][0]["channels"], ["geral"])
+        self.assert_succeeds("login", user="eva", password="segredo", invite=link["link"].partition("=")[2])
+        self.assertEqual(
+            [(each["guest"], each["guest_until"]) for each in self.admin("users")[1]], [(True, end)]
+        )
+        self.admin("users", "eva", "guest")
+        self.assertIsNone(self.admin("users", "eva")[1][0]["guest_until"])
+        self.admin("users", "eva", "member")
+        self.assertNotIn("guest", self.admin("users", "eva")[1][0])
+
+    def test_mistyped_invitation_for_guests_invites_no_members(self):
+        self.admin("policy", "invite")
+        for words in (
+            ["--channel", "geral"],
+            ["--guest", "--channel", "nada"],
+            ["--guest", "--until", "2001-01-01"],
+        ):
+            self.assertNotEqual(self.admin("invite", *words)[0], 0)
+        self.assertEqual(self.admin("invite", "--list"), (0, []))
 
     def test_purpose_shows_the_teachers_before_they_get_a_badge(self):
         self.assert_succeeds("login", user="ana", password="segredo")

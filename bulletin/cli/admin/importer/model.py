@@ -42,6 +42,7 @@ class Person:
     :param is_inactive: whether this is a bot or a deactivated account, for which nobody will log in.
     :param is_unnamed: whether ``name`` is only a word such as "You".
     :param seed: what a neutral name for the person is made from, if not from ``key``. It has no phone number.
+    :param is_guest: whether the person could read only the channels of which they were a member.
     """
 
     key: str
@@ -50,6 +51,7 @@ class Person:
     is_inactive: bool = False
     is_unnamed: bool = False
     seed: str = attrs.field(default="", eq=False)
+    is_guest: bool = False
 
 
 @attrs.frozen
@@ -77,6 +79,7 @@ class Channel:
     """A conversation. Its messages are read from the archive while they are iterated.
 
     :param default_name: its name on the board unless the operator chooses one, if that differs from ``name``.
+    :param guests: the keys of the guests who can read it.
     """
 
     name: str
@@ -84,3 +87,4 @@ class Channel:
     topic: str = ""
     is_archived: bool = False
     default_name: str = ""
+    guests: frozenset[str] = frozenset()

@@ -52,6 +52,10 @@ class Author:
         return self.people[0].name
 
     @property
+    def is_guest(self) -> bool:
+        return any(person.is_guest for person in self.people)
+
+    @property
     def display_name(self) -> str:
         name = clean_name(replace_phone_numbers(visible_form(self.people[0].display_name), " "))
         return name if name != self.name and suits_person(name) else ""
@@ -64,12 +68,14 @@ class PlannedChannel:
     :param original: its name in the export.
     :param source: a digest of everything that is written to it. Only an import with the same digest can resume it.
     :param first: the time of its oldest post, like ``last`` for the newest.
+    :param guests: the keys in the export of the guests who can read it.
     """
 
     name: str
     original: str
     topic: str
     is_archived: bool
+    guests: frozenset[str] = frozenset()
     source: str = ""
     posts: int = 0
     replies: int = 0
@@ -119,7 +125,7 @@ class Plan:
                 self.omissions[Omission.SKIPPED_CHANNELS] += 1
                 continue
             topic = clean_name(channel.topic, TOPIC_BYTES_MAX)
-            planned = PlannedChannel(name, channel.name, topic, channel.is_archived)
+            planned = PlannedChannel(name, channel.name, topic, channel.is_archived, channel.guests)
             digest = blake2b(f"{self.is_private} {topic}".encode(), digest_size=16)
             for message in channel.messages:
                 self._add_message(planned, message, digest)

@@ -72,6 +72,11 @@ def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
         admin.show.say(
             N_("The posts are private. The whole board will see the names of the channels and authors.")
         )
+    if target.settings[POLICY] != INVITE_ONLY and any(each.is_guest for each in target.new_authors(plan)):
+        template = N_(
+            "The guests can read all public channels until the board is invite-only. Run: {command}"
+        )
+        admin.show.notice(template, command=admin.command("policy", "invite"))
     _warn(admin, plan, target)
 
 
@@ -118,11 +123,18 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
             account = "new" if person is None else "imported"
         else:
             account = "existing" if person.has_password else "unprotected"
+        mark = {"guest": True} if author.is_guest and account in ("new", "imported") else {}
         admin.show.record(
-            type="author", user=author.name, original=author.original, posts=author.posts, account=account
+            type="author",
+            user=author.name,
+            original=author.original,
+            posts=author.posts,
+            account=account,
+            **mark,
         )
+        kind = ", ".join(map(admin.show.translate, [_ACCOUNTS[account], *[N_("guest")] * len(mark)]))
         described = ", ".join(map(_describe, author.people))
-        cells = author.name, described, str(author.posts), admin.show.translate(_ACCOUNTS[account])
+        cells = author.name, described, str(author.posts), kind
         rows.append(tuple(map(escape_controls, cells)))
     if rows:
         admin.show.line("")

@@ -62,6 +62,7 @@ _EXTERNAL_URL: Final = re.compile(
 )
 
 _SLACKBOT: Final = Person("USLACKBOT", "Slackbot", is_inactive=True)
+_GUEST_FLAGS: Final = "is_restricted", "is_ultra_restricted", "is_stranger"
 _NAME_LENGTH_MAX: Final = 256
 _PASSES: Final = 2
 """The messages are read once for their authors, and once for their content."""
@@ -118,7 +119,8 @@ def _name(node: Node, *fields: str) -> str:
 def _person(id_: str, user: Node, profile: Node) -> Person:
     real_name = _name(profile, "real_name", "display_name") or _name(user, "real_name")
     is_inactive = id_ == _SLACKBOT.key or any(user.get(flag) is True for flag in ("deleted", "is_bot"))
-    return Person(id_, _name(user, "name") or real_name or id_, real_name, is_inactive)
+    is_guest = any(each.get(flag) is True for each in (user, profile) for flag in _GUEST_FLAGS)
+    return Person(id_, _name(user, "name") or real_name or id_, real_name, is_inactive, is_guest=is_guest)
 
 
 class _Listing(NamedTuple):
@@ -205,7 +207,11 @@ class SlackExport:
         self._channel_names: Final[dict[str, str]] = {}
 
     def channels(self) -> list[Channel]:
-        listed = list(map(_listing, self._index(_CHANNELS)))
+        listed, guests = [], {}
+        for entry in self._index(_CHANNELS):
+            listed.append(_listing(entry))
+            members = map(self._user, map(str, _list(entry.get("members"))))
+            guests[listed[-1].folder] = frozenset(each.key for each in members if each.is_guest)
         private = {_listing(entry).folder for name in _PRIVATE_LISTS for entry in self._index(name)}
         private |= {each.folder for each in listed if each.is_private}
         public = {each.folder: each for each in listed if each.name and each.folder not in private}
@@ -218,7 +224,13 @@ class SlackExport:
             imported_days += self._days[folder] if name else []
         self._namer.identify(self._find_people(imported_days))
         return [
-            Channel(each.name, self._messages(self._days[folder]), self._topic(each), each.is_archived)
+            Channel(
+                each.name,
+                self._messages(self._days[folder]),
+                self._topic(each),
+                each.is_archived,
+                guests=guests[folder],
+            )
             for folder, each in public.items()
         ]
 
@@ -254,7 +266,7 @@ class SlackExport:
             self._read_bytes += self._archive.sizes[path]
 
     def _find_people(self, days: list[str]) -> list[Person]:
-        """Return the listed users, and the guests and bots that only their messages name."""
+        """Return the listed users, and the outsiders and bots that only their messages name."""
         authors = {}
         for path, key, entry in self._entries(days):
             if key is not None:

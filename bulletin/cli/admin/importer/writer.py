@@ -52,7 +52,10 @@ class Writer:
         plan, target = self._plan, self._target
         await self.require(
             ImportUser(
-                author.name, plan.export, verifier_of(SCRYPT + token_bytes(SALT_BYTES), token_bytes(32))
+                author.name,
+                plan.export,
+                verifier_of(SCRYPT + token_bytes(SALT_BYTES), token_bytes(32)),
+                author.is_guest,
             )
             for author in target.new_authors(plan)
         )
@@ -76,8 +79,9 @@ class Writer:
                 "", name, channel.source, channel.posts, channel.topic, is_private, channel.is_archived
             )
             await self.require([create])
-        if is_private and not done:
-            members = filter(self._target.can_be_member, sorted(channel.authors - self._inactive))
+        if not done:
+            readers = channel.authors if is_private else self._guests_in(channel)
+            members = filter(self._target.can_be_member, sorted(readers - self._inactive))
             await self.require(SetSetting("", ROLE, name, user, MEMBER) for user in members)
         batch: list[Timed] = []
         length = 0
@@ -98,6 +102,11 @@ class Writer:
             ):
                 await self._send_posts(batch)
                 batch, length = [], 0
+
+    def _guests_in(self, channel: PlannedChannel) -> set[str]:
+        """Return the imported guests who were members of a channel. Having once written there is not enough."""
+        authors = self._target.unclaimed_authors(self._plan) if channel.guests else ()
+        return {each.name for each in authors if any(person.key in channel.guests for person in each.people)}
 
     async def _send_posts(self, batch: Sequence[Timed]) -> None:
         while batch:

@@ -123,8 +123,11 @@ def resolve(board: StateMachine, request: Request, query: Query, *, trusted: boo
         return query.query
     if trusted:
         return _history_query(board, query.query) if isinstance(query, History) else Noted()
-    if request.token and board.settings.get(TOKEN, request.user, request.token) is None:
-        raise Refusal(Code.NOT_AUTHORIZED)  # It was revoked after the request arrived.
+    if request.token and (
+        board.settings.get(TOKEN, request.user, request.token) is None
+        or board.settings.guests.has_ended(request.user, request.time)
+    ):
+        raise Refusal(Code.NOT_AUTHORIZED)  # Its access was ended after the request arrived.
     return check_and_resolve(board, request, query)
 
 

@@ -25,6 +25,25 @@ class SlackTests(ImportCase):
             self.assertRegex(self.err, f"Windows-1252.*{file}")
         self.assertNotIn("channels.json", self.err)
 
+    def test_restricted_users_become_guests_of_the_channels_that_they_were_in(self):
+        guests = [
+            {"id": "U3", "name": "fabi", "is_restricted": True},
+            {"id": "U4", "name": "gil", "is_restricted": True, "is_ultra_restricted": True},
+        ]
+        files = workspace(said(0, "oi"), said(1, "oi", "U3"), said(2, "tchau", "U4"))
+        files["channels.json"][0]["members"] = ["U1", "U3"]
+        self.imports(self.zip(files | {"users.json": USERS + guests}))
+        self.assertEqual(
+            [each["user"] for each in self.shown("author") if each.get("guest")], ["fabi", "gil"]
+        )
+        self.assertIn("invite-only", self.err)
+        self.administer("set", setting="politica", value="convite")
+        people = self.administer("people")["people"]
+        self.assertEqual([each["name"] for each in people if each.get("guest")], ["fabi", "gil"])
+        self.assertEqual(
+            self.administer("settings", channel="turma")["settings"]["papel"], {"fabi": "membro"}
+        )
+
     def test_text_is_converted_once_with_names_for_ids(self):
         mention = rich_text({"type": "user", "user_id": "U2"}, {"type": "text", "text": " oi"})
         alert = {"subtype": "bot_message", "username": "CI", "attachments": [{"text": "falhou <@U1>"}]}

@@ -1,0 +1,246 @@
+"""Guests: who becomes one, whom they see, and their end. `test_permissions` tries every operation."""
+
+from bulletin.core.server import dates
+from bulletin.core.server.push import expired_logins
+from tests.core.server.access.guest_case import GUEST_KEY, JOIN_KEY, MEMBER_KEY, GuestCase
+from tests.core.server.push.push_case import KEYS, PAGE, SERVICE
+from tests.support.id_tokens import PROVIDER
+
+BOT_KEY, HOOK_KEY = "bib_" + "b" * 32, "bib_" + "h" * 32
+
+
+class LinkTests(GuestCase):
+    def terms(self, key):
+        return self.done("check_link", key=key).get("guests")
+
+    def test_link_of_a_space_creates_guests_on_a_teams_board_and_says_so(self):
+        promised = self.terms(JOIN_KEY)["channels"]
+        self.sign_up("eva", JOIN_KEY)
+        self.assertEqual(self.channels_of("eva"), set(promised))
+        self.assertIn("course", promised)
+        self.expect("sem_permissao", "eva", "history", channel="salaries")
+        self.assertEqual(self.do("ana", "links", space="course")["links"][0]["guests"], self.terms(JOIN_KEY))
+
+    def test_schools_open_boards_and_existing_accounts_get_members(self):
+        self.do("bia", "join_space", key=JOIN_KEY)
+        self.token("bia", invite=JOIN_KEY)
+        for user, (purpose, policy) in {"eva": ("escola", "convite"), "ivo": ("equipe", "contas")}.items():
+            self.operate("set", setting="finalidade", value=purpose)
+            self.operate("set", setting="politica", value=policy)
+            self.assertIsNone(self.terms(JOIN_KEY))
+            self.sign_up(user, JOIN_KEY)
+        self.operate("set", setting="politica", value="convite")
+        self.assertEqual([user for user in ("bia", "eva", "ivo") if self.is_guest(user)], [])
+
+    def test_invitation_gives_its_channels_and_expires_with_its_guests(self):
+        until = self.in_days(2)
+        fields = {"kind": "invite", "key": GUEST_KEY, "guest": True, "channels": ["project"]}
+        created = self.do("root", "create_link", guest_until=until, **fields)
+        self.assertEqual(created["guests"], {"channels": ["project"], "until": until})
+        self.assertEqual(self.done("check_link", key=GUEST_KEY)["expires"], until)
+        self.sign_up("eva", GUEST_KEY)
+        self.assertEqual(self.channels_of("eva"), {"project"})
+        self.assertEqual(self.do("eva", "settings")["settings"]["visitante_ate"], until)
+        self.assertEqual(self.do("bia", "settings", channel="project")["settings"]["visitantes"], ["eva"])
+
+    def test_invitation_opens_no_channel_that_became_private_or_was_replaced(self):
+        channels = ["project", "salaries"]
+        self.do("root", "create_link", kind="invite", key=GUEST_KEY, guest=True, channels=channels)
+        self.do("ana", "set", setting="privado", channel="salaries", value=True)
+        self.do("bia", "set", setting="removido", channel="project", value=True)
+        self.do("ana", "channel", channel="project")
+        self.assertEqual(self.terms(GUEST_KEY), {"channels": []})
+        self.sign_up("eva", GUEST_KEY)
+        self.assertEqual(self.channels_of("eva"), set())
+
+    def test_invitation_that_would_not_do_what_it_says_is_refused(self):
+        link = {"kind": "invite", "key": GUEST_KEY}
+        for refusal, fields in (
+            ("visitante_canal_privado", {"guest": True, "channels": ["course"]}),
+            ("canal_inexistente", {"guest": True, "channels": ["nowhere"]}),
+            ("fim_no_passado", {"guest": True, "guest_until": self.in_days(-1)}),
+            ("ausente", {"channels": ["project"]}),
+            ("valor", {"guest": True, "teacher": True}),
+        ):
+            self.expect(refusal, "root", "create_link", **link | fields)
+        self.operate("set", setting="politica", value="contas")
+        self.expect("visitante_sem_convite", "root", "create_link", guest=True, **link)
+        self.expect("visitante_sem_convite", "root", "set", setting="visitante", which="bia", value=True)
+
+
+class JoinRuleTests(GuestCase):
+    def arrive(self, user, **fields):
+        self.tokens[user] = self.join(user, user, {"hd": "uni"}, **fields)
+        return self.is_guest(user)
+
+    def test_team_must_choose_whom_a_new_rule_admits(self):
+        def refusal(**fields):
+            return self.administer("sso_set", **PROVIDER | fields).get("motivo")
+
+        self.assertEqual(refusal(join_rule="hd=uni"), "regra_sem_escolha")
+        self.assertIsNone(refusal(join_rule="hd=uni", join_as="guests"))
+        self.assertIsNone(refusal(join_rule="hd=uni", label="Uni"))
+        self.assertEqual(self.do("ana", "sso")["join_as"], "guests")
+        self.assertEqual(refusal(join_rule="hd=all"), "regra_sem_escolha")
+
+    def test_earlier_rule_admits_members_whatever_the_link_and_the_link_says_so(self):
+        self.operate("set", setting="finalidade", value=None)
+        self.configure(join_rule="hd=uni")
+        self.operate("set", setting="finalidade", value="equipe")
+        self.assertFalse(self.arrive("eva", invite=JOIN_KEY))
+        self.assertTrue(self.done("check_link", key=JOIN_KEY)["guests"]["sso_members"])
+        self.tokens["ivo"] = self.join("ivo", "ivo", {"hd": "other"}, invite=JOIN_KEY)
+        self.assertTrue(self.is_guest("ivo"))
+
+    def test_rule_for_guests_yields_to_a_members_invitation(self):
+        self.configure(join_rule="hd=uni", join_as="guests")
+        self.do("root", "create_link", kind="invite", key=MEMBER_KEY)
+        self.assertTrue(self.arrive("eva"))
+        self.assertTrue(self.arrive("ivo", invite=JOIN_KEY))
+        self.assertTrue(self.arrive("rui", invite="made up"))
+        self.assertFalse(self.arrive("lia", invite=MEMBER_KEY))
+
+
+class SightTests(GuestCase):
+    def setUp(self):
+        super().setUp()
+        self.sign_up("student", JOIN_KEY)
+        self.invite_guest("visitor", "project")
+
+    def test_every_list_of_people_has_only_those_who_share_a_channel(self):
+        everybody = ["root", "ana", "bia", "imported", "student", "visitor"]
+        for guest, seen in ("student", {"root", "ana"}), ("visitor", {"root", "ana", "bia", "imported"}):
+            lists = [
+                self.do(guest, "people"),
+                self.do(guest, "find_people", names=everybody),
+                self.do(guest, "find_people", matching="", manage=True),
+                self.do(guest, "find_people", mentioned_in=" ".join(f"@{name}" for name in everybody)),
+            ]
+            for reply in lists:
+                self.assertEqual({each["name"] for each in reply["people"]}, {guest, *seen})
+                self.assertNotIn("total", reply)
+            self.assertEqual(set(self.do(guest, "users")["users"]), {guest, *seen})
+            near = self.do(guest, "find_people", near=True)["people"]
+            self.assertLessEqual({each["name"] for each in near}, {guest, *seen})
+
+    def test_near_misses_suggest_nothing_hidden(self):
+        for operation, fields in (
+            ("message", {"to": "Bia", "message": "oi", "conferir": True}),
+            ("history", {"channel": "Salaries"}),
+            ("people", {"which": "bia"}),
+        ):
+            reply = self.send("student", operation, **fields)
+            self.assertEqual(("erro" in reply, reply.get("parecido")), (True, None))
+        self.assertEqual(self.send("student", "people", which="Ana")["parecido"], "ana")
+        self.assertEqual(self.do("student", "channels", which="Salaries")["channels"], [])
+        problems = [self.do("student", "search", text=f"from:{name}")["filtros"] for name in ("bi", "zz")]
+        self.assertEqual(*([each["problema"] for each in found] for found in problems))
+
+    def test_private_messages_need_both_to_see_each_other(self):
+        self.do("student", "message", to="ana", message="oi")
+        seq = self.do("ana", "message", to="student", message="oi")["seq"]
+        for sender, to in ("student", "bia"), ("bia", "student"), ("student", "visitor"):
+            self.expect("fora_do_alcance", sender, "message", to=to, message="oi")
+            self.assertFalse(self.do(sender, "check_contact", **{"with": to})["allowed"])
+        self.expect("fora_do_alcance", "student", "group", members=["ana", "bia"])
+        self.do("student", "group", members=["ana", "root"])
+        self.do("root", "set", setting="papel", channel="project", which="visitor", value=None)
+        self.expect("fora_do_alcance", "visitor", "message", to="ana", message="oi")
+        self.do("ana", "edit", to="student", seq=seq, message="olá")
+
+    def test_guest_on_the_staff_adds_only_people_in_sight(self):
+        self.do("ana", "set_roles", space="course", moderators=["student"])
+        self.expect("fora_do_alcance", "student", "set_roles", space="course", members=["bia"])
+        self.expect(
+            "fora_do_alcance",
+            "student",
+            "set",
+            setting="papel",
+            channel="course",
+            which="bia",
+            value="membro",
+        )
+        self.do("student", "set_roles", space="course", members=["root"])
+
+    def test_guest_neither_pins_nor_calls_everybody_where_members_do(self):
+        self.operate("set", setting="fixar_e_chamar", value=True)
+        seq = self.do("visitor", "publish", channel="project", message="@here")["seq"]
+        self.expect("sem_permissao", "visitor", "pin", channel="project", seq=seq)
+        self.assertFalse(self.do("ana", "history", channel="project")["messages"][0].get("todos"))
+        self.do("ana", "pin", channel="project", seq=seq)
+
+
+class DemotionTests(GuestCase):
+    def test_roles_stay_and_the_rest_ends_at_once(self):
+        self.do("bia", "create_webhook", channel="project", name="ci", key=HOOK_KEY)
+        self.do("bia", "add_bot", name="robo", key=BOT_KEY)
+        self.tokens["robo"] = BOT_KEY
+        for channel in "project", "salaries":
+            self.do("root", "set", setting="papel", channel=channel, which="robo", value="membro")
+        self.mark("bia")
+        self.assertEqual([self.channels_of(user) for user in ("bia", "robo")], [{"project"}] * 2)
+        self.refused("nao_autorizado", "hook", user="ci", token=HOOK_KEY, channel="project", message="oi")
+        self.expect(
+            "dono_do_robo", "ana", "set", setting="papel", channel="salaries", which="robo", value="membro"
+        )
+        self.mark("bia", is_guest=False)
+        self.assertIn("salaries", self.channels_of("bia") & self.channels_of("robo"))
+
+    def test_guests_have_no_powers_and_nobody_with_powers_becomes_one(self):
+        self.mark("bia")
+        for setting, user in ("administrador", "bia"), ("convida", "bia"), ("visitante", "root"):
+            self.expect("visitante_com_poderes", "root", "set", setting=setting, which=user, value=True)
+        self.expect("nao_e_visitante", "root", "set", setting="visitante_ate", which="ana", value=1)
+
+    def test_undoing_a_removal_promotes_nobody(self):
+        self.mark("bia")
+        for is_removed in True, False:
+            self.do("root", "set", setting="banido", which="bia", value=is_removed)
+        self.assertTrue(self.is_guest("bia"))
+
+
+class EndTests(GuestCase):
+    def setUp(self):
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
+        self.patch(expired_logins, "SCAN_INTERVAL_SECONDS", 2.0)
+        super().setUp()
+        self.invite_guest("eva", "avisos", guest_until=self.in_days(2))
+
+    def extend(self):
+        self.do("root", "set", setting="visitante_ate", which="eva", value=self.in_days(30))
+
+    def test_logins_stop_under_every_policy_until_a_later_date_restores_them(self):
+        self.skip_days(3)
+        for policy in "contas", "convite":
+            self.operate("set", setting="politica", value=policy)
+            self.expect("visita_encerrada", "eva", "history", channel="avisos")
+            self.expect("visita_encerrada", "eva", "message", to="root", message="oi")
+            self.assertEqual(self.ask("login", user="eva", password="segredo")["motivo"], "visita_encerrada")
+        self.assertEqual(self.ask("login", user="eva", password="errado")["motivo"], "nome_ou_senha")
+        self.assertEqual(self.done("changes", listeners=self.tokens["eva"])["users"], [None])
+        self.extend()
+        self.assertEqual(self.channels_of("eva"), {"avisos"})
+
+    def test_new_member_has_no_end(self):
+        self.mark("eva", is_guest=False)
+        self.skip_days(3)
+        self.assertIn("salaries", self.channels_of("eva"))
+
+    def post_everywhere(self, text):
+        self.do("ana", "publish", channel="salaries", message="@eva hidden")
+        self.do("root", "publish", channel="avisos", message=text)
+        self.cluster.run(15)
+
+    def test_pushes_and_summaries_have_only_the_guests_channels_and_pause_with_the_end(self):
+        self.do(
+            "eva", "subscribe_push", subscription={"endpoint": f"{SERVICE}/phone", "keys": KEYS}, page=PAGE
+        )
+        self.add_address(self.tokens["eva"], "eva@school.invalid")
+        mailed = []
+        for text, step in ("before", lambda: self.skip_days(3)), ("after", self.extend), ("again", list):
+            self.post_everywhere(text)
+            mailed += self.quoted(each for each in self.round() if each.content.user == "eva")
+            step()
+        self.assertEqual(mailed, ["before", "again"])
+        pushed = b" ".join(payload for _, payload in self.cluster.push_gateway.sent["phone"]).decode()
+        self.assertEqual([text for text in ("hidden", "before", "after", "again") if text in pushed], mailed)
