@@ -6,7 +6,7 @@
     state_machine, gates        applies commands; the changes of its rules, by revision
     command_checks              what every command must pass before its handler runs
     contact_checks              applies the rule for who may write privately
-    guest_checks                refuses guests whatever is not listed as theirs
+    guest_checks                applies the rules for guests
     failures                    a command that raises
     state, streams, model       users, channels and posts
     settings                    declares everything else that is stored

@@ -130,7 +130,8 @@ class CommandRule(Generic[P]):
         The inspector checks that in the tables, and the state machine again among the latest deletions.
     :param has_mentions: whether its text mentions people, if it is for a channel.
     :param keeps_refused_text: whether even a long text is logged when the command is going to be refused.
-    :param for_guests: whether guests may use it although it needs no channel, because it checks them itself.
+    :param for_guests: whether guests may use it although it needs no channel. It must then reach nothing that
+        they can't see.
     """
 
     kind: int

@@ -1,13 +1,13 @@
 """Applies the rules for guests (:mod:`bulletin.core.board.access.guests`) to each kind of command.
 
 A command that needs access to a channel is open to the guests who have a role there. Any other is refused
-unless `_CHECKS` lists it, so a new one is not open to guests by accident.
+unless it declares ``for_guests``, so a new one is not open to guests by accident.
 
 No gate is needed, since no earlier level has guests.
 """
 
 from collections.abc import Callable, Iterable
-from typing import Any, Final
+from typing import Any, Final, NoReturn
 
 from bulletin.core.board.access.guests import sees
 from bulletin.core.board.actor import Actor
@@ -17,19 +17,9 @@ from bulletin.core.board.command_rules import COMMAND_RULES, Access, CommandRule
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.handlers import (
     accounts,
-    anonymous_posts,
-    bots,
-    email_addresses,
-    evidence,
     group_conversations,
-    joining,
-    logins,
     posts,
-    reports,
     spaces,
-    sso,
-    trash,
-    uploads,
 )
 from bulletin.core.board.handlers.setting_changes import SET
 from bulletin.core.board.settings import ROLE, RULES, SPACE
@@ -44,8 +34,11 @@ def check_guests(settings: BoardSettings, actor: Actor, command: Command, payloa
     rule = COMMAND_RULES[command.kind]
     if rule is posts.SEND or (rule is posts.EDIT and payload.inbox and command.message):
         check_conversation(settings, actor.user, command.target)
-    if actor.user in settings.guests.names and rule.needs is Access.NONE and not rule.for_guests:
-        _CHECKS.get(rule, _refuse)(settings, actor, command, payload)
+    if actor.user in settings.guests.names and rule.needs is Access.NONE:
+        if not rule.for_guests:
+            _refuse()
+        if rule in _CHECKS:
+            _CHECKS[rule](settings, actor, command, payload)
 
 
 def may_converse(settings: BoardSettings, user: str, other: str) -> bool:
@@ -57,11 +50,7 @@ def check_conversation(settings: BoardSettings, sender: str, recipient: str) -> 
         raise Refusal(Code.FORBIDDEN, "receptor", Reason.GUEST_OUT_OF_REACH)
 
 
-def _allow(*_command: object) -> None:
-    pass
-
-
-def _refuse(*_command: object) -> None:
+def _refuse() -> NoReturn:
     raise Refusal(Code.FORBIDDEN, "user", Reason.NOT_FOR_GUESTS)
 
 
@@ -103,22 +92,10 @@ def _check_setting(settings: BoardSettings, actor: Actor, _command: Command, cha
         _require_seen(settings, actor, [change.which], "qual")
 
 
-_OWN_AFFAIRS: Final[tuple[CommandRule[Any], ...]] = (
-    accounts.LOGIN, sso.SSO_LOGIN, sso.ISSUE_TERMINAL_TOKEN, logins.EXTEND_LOGIN, logins.END_LOGINS,
-    email_addresses.CONFIRM_EMAIL, email_addresses.CHANGE_EMAIL_CHOICES, bots.REVOKE_BOT,
-    posts.SEND, uploads.UPLOAD, uploads.CANCEL_UPLOAD, joining.JOIN_SPACE,
-)  # fmt: skip
-
-_BY_ROLE: Final[tuple[CommandRule[Any], ...]] = (
-    joining.CHANGE_JOIN_LINK, reports.CLOSE_REPORT, evidence.KEEP_REPORT, anonymous_posts.REVEAL_ASKER,
-    trash.TRASH, trash.RESTORE, trash.DELETE_TRASHED,
-)  # fmt: skip
-"""These already require a role on a channel's staff."""
-
 _CHECKS: Final[dict[CommandRule[Any], Callable[[BoardSettings, Actor, Command, Any], None]]] = {
-    **dict.fromkeys((*_OWN_AFFAIRS, *_BY_ROLE), _allow),
     accounts.CREATE_CHANNEL: _check_new_channel,
     group_conversations.OPEN_GROUP: _check_group,
     spaces.CHANGE_ROSTER: _check_roster,
     SET: _check_setting,
 }
+"""Further limits on the commands that are open to guests."""

@@ -50,6 +50,7 @@ class Features:
     def __init__(self) -> None:
         self.handlers: Final[dict[type, Handler[Any]]] = {}
         self._conditions: Final[dict[type, Callable[[Any], bool]]] = {}
+        self.for_guests: Final[set[type]] = set()
         self._inspectors: Final[dict[object, tuple[Inspector, Callable[[Draft], bool]]]] = {}
 
     def handle(
@@ -57,14 +58,19 @@ class Features:
         operation: type[Operation],
         handler: Handler[Operation],
         when: Callable[[Operation], bool] = lambda _: True,
+        *,
+        for_guests: bool = False,
     ) -> None:
         """Add the coroutine that returns the result of requests of exactly this class.
 
         :param when: selects the requests that need it.
+        :param for_guests: whether guests may ask this query. A write's command decides that itself.
         """
         if operation in self.handlers:
             raise ValueError(f"{operation.__name__} already has a handler")
         self.handlers[operation], self._conditions[operation] = handler, when
+        if for_guests:
+            self.for_guests.add(operation)
 
     def handler_of(self, operation: object) -> Handler[Any] | None:
         handler = self.handlers.get(type(operation))

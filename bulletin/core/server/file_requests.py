@@ -135,4 +135,4 @@ async def download(board_id: Callable[[], str], context: RequestContext, operati
 
 def register(features: Features, board_id: Callable[[], str]) -> None:
     features.handle(Upload, upload)
-    features.handle(Download, partial(download, board_id))
+    features.handle(Download, partial(download, board_id), for_guests=True)

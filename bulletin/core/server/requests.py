@@ -260,6 +260,9 @@ class Requests:
         handler = self.features.handler_of(operation)
         if isinstance(operation, Query):
             request.time = self._time.read(self.now())
+            is_closed = handler and type(operation) not in self.features.for_guests
+            if is_closed and request.user in board.settings.guests.names:
+                raise Refusal(Code.FORBIDDEN, reason=Reason.NOT_FOR_GUESTS)
             return await (handler(self._context(request, board), operation) if handler else Read(operation))
         assert isinstance(operation, Write)
         if operation.user or request.auth_method is not AuthMethod.INVALID_TOKEN:  # else nobody is named

@@ -85,7 +85,7 @@ def check_permission(
     if auth is _UNAUTHENTICATED and settings.webhooks.has_name(user):
         return Code.NAME_IN_USE
     needs, guests = rule.needs, settings.guests
-    if auth is _TOKEN and guests.has_ended(user, time):
+    if guests.ends and auth is _TOKEN and guests.has_ended(user, time):
         return Code.NOT_AUTHORIZED
     if not rule.when_muted and settings.roles.is_muted(user, "" if needs is _NO_ACCESS else target, time):
         return Code.MUTED

@@ -144,6 +144,7 @@ def _create_channel(
 CREATE_CHANNEL: Final[CommandRule[ChannelKind | None]] = CommandRule(
     kind=2, payload=ChannelKind, is_payload_optional=True, handler=_create_channel,
     applies_to=Target(_check_channel_name, "canal", before_user=True), needs=Access.NONE, who=anybody, when_muted=False,
+    for_guests=True,
 )  # fmt: skip
 
 
@@ -206,6 +207,7 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewTo
 LOGIN: Final[CommandRule[NewToken | None]] = CommandRule(
     kind=1, payload=NewToken, is_payload_optional=True, handler=_log_in,
     applies_to=Target(_check_user_name, "user", before_user=True), needs=Access.NONE, who=anybody, when_muted=True,
+    for_guests=True,
 )  # fmt: skip
 
 

@@ -123,7 +123,7 @@ def _reveal(board: BoardState, actor: Actor, command: Command, lookup: AskerLook
 
 REVEAL_ASKER: Final = CommandRule(
     kind=65, payload=AskerLookup, handler=_reveal,
-    applies_to=BOARD, needs=Access.NONE, who=_may_reveal, when_muted=False,
+    applies_to=BOARD, needs=Access.NONE, who=_may_reveal, when_muted=False, for_guests=True,
 )  # fmt: skip
 
 

@@ -117,7 +117,7 @@ def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: Non
 
 REVOKE_BOT: Final[CommandRule[None]] = CommandRule(
     kind=24, payload=None, handler=_revoke_bot,
-    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

@@ -42,7 +42,7 @@ def _store_address(board: BoardState, actor: Actor, _command: Command, new: Conf
 
 CONFIRM_EMAIL: Final = CommandRule(
     kind=90, payload=ConfirmedAddress, handler=_store_address,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 
@@ -106,7 +106,7 @@ def _change_choices(board: BoardState, actor: Actor, _command: Command, choices:
 
 CHANGE_EMAIL_CHOICES: Final = CommandRule(
     kind=91, payload=EmailChoices, handler=_change_choices,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

@@ -96,7 +96,7 @@ def _extend_or_discard(board: BoardState, actor: Actor, _command: Command, exten
 
 KEEP_REPORT: Final = CommandRule(
     kind=42, payload=Extension, handler=_extend_or_discard,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

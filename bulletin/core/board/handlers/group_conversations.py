@@ -90,5 +90,5 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
 
 OPEN_GROUP: Final = CommandRule(
     kind=20, payload=GroupMembers, handler=_open_group,
-    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False, for_guests=True,
 )  # fmt: skip

@@ -89,6 +89,7 @@ def _create_link(settings: BoardSettings, actor: Actor, space: str, change: Join
 CHANGE_JOIN_LINK: Final = CommandRule(
     kind=30, payload=JoinLinkChange, handler=_change_link,
     applies_to=EXISTING_SPACE, needs=Access.NONE, who=in_channel(is_moderator), when_muted=True,
+    for_guests=True,
 )  # fmt: skip
 
 
@@ -148,5 +149,5 @@ def _join(board: BoardState, actor: Actor, _command: Command, used: UsedLink) ->
 
 JOIN_SPACE: Final = CommandRule(
     kind=31, payload=UsedLink, handler=_join,
-    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True, for_guests=True,
 )  # fmt: skip

@@ -61,7 +61,7 @@ def _extend_login(board: BoardState, actor: Actor, command: Command, _payload: N
 
 EXTEND_LOGIN: Final[CommandRule[None]] = CommandRule(
     kind=50, payload=None, handler=_extend_login,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 
@@ -100,7 +100,7 @@ def _end_logins(board: BoardState, actor: Actor, command: Command, revocation: R
 
 END_LOGINS: Final = CommandRule(
     kind=51, payload=Revocation, handler=_end_logins,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

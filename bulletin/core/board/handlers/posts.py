@@ -209,6 +209,7 @@ PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
 SEND: Final[CommandRule[PostExtras | None]] = CommandRule(
     kind=4, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_named_post,
     applies_to=_destination(_INBOX, Code.NO_SUCH_USER, "receptor"), needs=Access.NONE, who=anybody, when_muted=False,
+    for_guests=True,
 )  # fmt: skip
 
 

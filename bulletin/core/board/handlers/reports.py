@@ -158,7 +158,7 @@ def named_channel(board: BoardState, report: OpenReport | KeptReport) -> str:
 
 CLOSE_REPORT: Final = CommandRule(
     kind=41, payload=Verdict, handler=_close,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

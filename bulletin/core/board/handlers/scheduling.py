@@ -64,6 +64,8 @@ def _as_ordinary(command: Command, user: str, post: WaitingPost) -> tuple[Comman
 def _check_sendable(board: BoardState, author: Actor, command: Command, post: WaitingPost) -> None:
     if post.problem == Reason.CHANNEL_WAS_DELETED.word:
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal", Reason.CHANNEL_WAS_DELETED)
+    if board.settings.guests.has_ended(author.user, author.time) and post.stream != author.user:
+        raise Refusal(Code.FORBIDDEN, "user", Reason.GUEST_ENDED)
     ordinary, extras = _as_ordinary(command, author.user, post)
     if post.inbox and post.stream == author.user:
         check_new_post(board, author, ordinary, extras)  # Nobody else reads it, so a mute doesn't count.

@@ -86,6 +86,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
 SET: Final = CommandRule(
     kind=6, payload=SettingChange, handler=_change_setting,
     applies_to=Target(_check_names, "ajuste"), needs=Access.NONE, who=_may_change, when_muted=True,
+    for_guests=True,
 )  # fmt: skip
 
 

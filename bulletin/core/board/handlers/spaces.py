@@ -296,5 +296,5 @@ def _audit_roles(settings: BoardSettings, actor: Actor, space: str, previous: Ro
 
 CHANGE_ROSTER: Final = CommandRule(
     kind=29, payload=RosterChange, handler=_change_roster,
-    applies_to=EXISTING_SPACE, needs=Access.NONE, who=_may_change_roster, when_muted=False,
+    applies_to=EXISTING_SPACE, needs=Access.NONE, who=_may_change_roster, when_muted=False, for_guests=True,
 )  # fmt: skip

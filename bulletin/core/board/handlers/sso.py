@@ -173,7 +173,7 @@ def _end_renewed_login(
 
 SSO_LOGIN: Final = CommandRule(
     kind=60, payload=IdentityLogin, handler=_log_in,
-    applies_to=LOGIN.applies_to, needs=Access.NONE, who=anybody, when_muted=True,
+    applies_to=LOGIN.applies_to, needs=Access.NONE, who=anybody, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 
@@ -206,7 +206,7 @@ def _issue_terminal_token(board: BoardState, actor: Actor, command: Command, tok
 
 ISSUE_TERMINAL_TOKEN: Final = CommandRule(
     kind=61, payload=TerminalToken, handler=_issue_terminal_token,
-    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

@@ -73,6 +73,7 @@ TRASH: Final = CommandRule(
     kind=80, payload=TrashScope, handler=_trash,
     applies_to=Target(_check_visible, "canal"), needs=Access.NONE, when_muted=True,
     who=in_channel(lambda settings, user, auth, name: role_of(settings, user, auth, name) == OWNER),
+    for_guests=True,
 )  # fmt: skip
 
 
@@ -123,6 +124,7 @@ def _restore(board: BoardState, actor: Actor, command: Command, _payload: None) 
 RESTORE: Final[CommandRule[None]] = CommandRule(
     kind=81, payload=None, handler=_restore,
     applies_to=_TRASHED_ITEM, needs=Access.NONE, who=in_channel(owns_trashed), when_muted=True,
+    for_guests=True,
 )  # fmt: skip
 
 
@@ -138,6 +140,7 @@ def _delete(board: BoardState, actor: Actor, command: Command, _payload: None) -
 DELETE_TRASHED: Final[CommandRule[None]] = CommandRule(
     kind=82, payload=None, handler=_delete,
     applies_to=_TRASHED_ITEM, needs=Access.NONE, who=in_channel(owns_trashed), when_muted=True,
+    for_guests=True,
 )  # fmt: skip
 
 

@@ -68,7 +68,7 @@ def _upload(board: BoardState, actor: Actor, command: Command, piece: UploadPiec
 
 UPLOAD: Final = CommandRule(
     kind=7, payload=UploadPiece, handler=_upload,
-    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False, for_guests=True,
     keeps_refused_text=True,  # its text is only a list of hashes
 )  # fmt: skip
 
@@ -144,7 +144,7 @@ def _cancel_upload(board: BoardState, actor: Actor, command: Command, _payload: 
 
 CANCEL_UPLOAD: Final[CommandRule[None]] = CommandRule(
     kind=9, payload=None, handler=_cancel_upload,
-    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True, for_guests=True,
 )  # fmt: skip
 
 

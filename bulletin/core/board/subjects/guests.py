@@ -24,7 +24,8 @@ class Guests:
     def __init__(self, store: SettingsStore, bots: Bots) -> None:
         self._store, self._bots = store, bots
         self._marked: Final = store.by_subject(GUEST)
-        self._ends: Final = store.by_subject(GUEST_UNTIL)
+        self.ends: Final = store.by_subject(GUEST_UNTIL)
+        """Usually empty, which spares the check of a token a call."""
         self.names: Final[set[str]] = set()
         """The guests and their bots. It is empty unless the board is invite-only: anybody can join another."""
         store.watch(POLICY, self._index_all)
@@ -42,10 +43,10 @@ class Guests:
 
     def end_of(self, user: str) -> float:
         """Return when a user's access ends, or 0. That holds under every policy, since roles stay."""
-        return (self._ends and self._store.get(GUEST_UNTIL, self._bots.account_of(user))) or 0.0
+        return (self.ends and self._store.get(GUEST_UNTIL, self._bots.account_of(user))) or 0.0
 
     def has_ended(self, user: str, time: float) -> bool:
-        return bool(self._ends) and 0 < self.end_of(user) <= time
+        return 0 < self.end_of(user) <= time
 
     def _index_all(self, *_change: object) -> None:
         self.names.clear()

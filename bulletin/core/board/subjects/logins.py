@@ -65,14 +65,14 @@ class Logins:
         user, stored = self._by_id.get(token, _UNKNOWN)
         if stored is None or self._expiry(user, stored) <= time:
             return None
-        return None if self._guests.has_ended(user, time) else user
+        return None if self._guests.ends and self._guests.has_ended(user, time) else user
 
     def login_owner(self, token: str, time: float) -> str | None:
         """Like `token_owner`, but return None for a legacy webhook token too."""
         user, stored = self._by_id.get(token, _UNKNOWN)
         if stored is None or stored.device == LEGACY_WEBHOOK_DEVICE or self._expiry(user, stored) <= time:
             return None
-        return None if self._guests.has_ended(user, time) else user
+        return None if self._guests.ends and self._guests.has_ended(user, time) else user
 
     def legacy_webhook_user(self, token: str) -> str | None:
         """Return the token's user if an earlier version put it into a webhook URL, or else None."""

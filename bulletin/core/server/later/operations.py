@@ -41,8 +41,8 @@ class LaterOperations:
         features.inspect(SAVE, self._inspect_saved)
         features.inspect(SCHEDULE, _inspect_new, when=_is_reply_in_channel)
         features.inspect(SEND_SCHEDULED, _inspect_sent)
-        features.handle(ShowLater, self._show_later)
-        features.handle(ListSaved, _list_saved)
+        features.handle(ShowLater, self._show_later, for_guests=True)
+        features.handle(ListSaved, _list_saved, for_guests=True)
 
     async def _inspect_saved(self, context: RequestContext, draft: Draft) -> Findings:
         post = await require_post(context.request, draft)

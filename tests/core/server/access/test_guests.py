@@ -1,5 +1,6 @@
 """Guests: who becomes one, whom they see, and their end. `test_permissions` tries every operation."""
 
+from bulletin.core.board.settings import TRUSTED_DATE
 from bulletin.core.server import dates
 from bulletin.core.server.push import expired_logins
 from tests.core.server.access.guest_case import GUEST_KEY, JOIN_KEY, MEMBER_KEY, GuestCase
@@ -244,3 +245,39 @@ class EndTests(GuestCase):
         self.assertEqual(mailed, ["before", "again"])
         pushed = b" ".join(payload for _, payload in self.cluster.push_gateway.sent["phone"]).decode()
         self.assertEqual([text for text in ("hidden", "before", "after", "again") if text in pushed], mailed)
+
+
+class LaterTests(GuestCase):
+    def setUp(self):
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
+        super().setUp()
+        self.cluster.until(lambda: self.settings.get(TRUSTED_DATE))
+
+    def problems(self, user):
+        return [each.get("problem") for each in self.do(user, "later")["scheduled"]]
+
+    def test_demotion_hides_saved_posts_and_stops_scheduled_ones(self):
+        seq = self.do("ana", "publish", channel="salaries", message="secret")["seq"]
+        self.do("bia", "save", channel="salaries", seq=seq)
+        for place in {"channel": "salaries"}, {"dst": "ana"}:
+            self.do("bia", "schedule", message="late", at=self.in_days(0.1), **place)
+        self.do("bia", "set", setting="privado", channel="project", value=True)
+        self.mark("bia")
+        self.assertNotIn("secret", str(self.do("bia", "saved")))
+        self.skip_days(0.1)
+        self.cluster.run(15)
+        self.assertEqual(self.problems("bia"), ["forbidden", "guest_out_of_reach"])
+        self.assertEqual(self.texts(channel="salaries", token=self.ana), ["secret"])
+
+    def test_post_that_is_due_after_the_end_waits_for_a_later_date(self):
+        self.invite_guest("eva", "project", guest_until=self.in_days(1))
+        number = self.do("eva", "schedule", channel="project", message="late", at=self.in_days(1.1))["number"]
+        self.skip_days(1.1)
+        self.cluster.run(15)
+        for query in "later", "saved":
+            self.expect("visita_encerrada", "eva", query)
+        self.assertEqual(self.texts(channel="project", token=self.ana), [])
+        self.do("root", "set", setting="visitante_ate", which="eva", value=None)
+        self.assertEqual(self.problems("eva"), ["guest_ended"])
+        self.do("eva", "send_scheduled", number=number)
+        self.assertEqual(self.texts(channel="project", token=self.ana), ["late"])

@@ -438,6 +438,7 @@ OPEN_TO_GUESTS = {
     *("kept_reports", "publish", "hook", "poll", "vote", "react", "edit", "delete", "ask_anonymously"),
     *("resolve", "keep_waiting", "follow", "mark_thread", "mark_thread_unread", "upload", "cancel_upload"),
     *("message", "group", "lido", "avisos", "bloqueado", "conversa_silenciada", "sossego", "pausa"),
+    *("save", "remind", "saved", "schedule", "later"),
     *("apelido", "ficha", "topico"),
 }
 """The operations and settings that a guest may use. Before you add one, limit its reply to what a guest sees."""
@@ -453,9 +454,11 @@ def is_allowed_to_guest(row, guest, state):
     fields, is_outside = row.fields, guest == "outside_guest"
     if fields.get("setting", row.operation) not in OPEN_TO_GUESTS or fields.get("channel") == "geral":
         return False
-    if row.operation in ("message", "group"):  # They name a member without a role.
+    if (
+        row.operation in ("message", "group") or fields.get("dst") == "bystander"
+    ):  # They name a member without a role.
         return not is_outside and state not in ("private", "trashed")
-    is_personal = "user" in fields or row.shows == LETTER
+    is_personal = "user" in fields or "dst" in fields or row.shows == LETTER
     if is_outside and state != "trashed":
         state = "private"
     return GUESTS[guest] in row.allowed[state] and not is_personal
