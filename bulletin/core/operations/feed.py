@@ -76,6 +76,7 @@ class Changes(Reply):
     :param users: for each listener, its user, which may be empty; or None if it is refused.
     :param is_complete: false if the request had no cursor, or its changes are no longer known. There are no events then.
     :param online: the users for whom the request's ``online`` has asked.
+    :param guests: the positions of the listeners who are guests. They must not be told who is online.
     """
 
     cursor: Annotated[str, Field("cursor", string, "", always=True)]
@@ -86,6 +87,12 @@ class Changes(Reply):
         Field("deliveries", list_of(object_of(Delivery)), pack=lambda items: list(map(to_fields, items))),
     ]
     online: Annotated[tuple[str, ...], Field("online", list_of(string), (), pack=list)] = ()
+    guests: Annotated[tuple[int, ...], Field("guests", _positions, ())] = ()
+
+    @property
+    def has_member(self) -> bool:
+        """Whether a listener may know who is online."""
+        return sum(map(bool, self.users)) > len(self.guests)
 
 
 @operation("mudancas", "changes", result=Changes, budget=budgets.PAGE)

@@ -63,12 +63,14 @@ class Subscription:
 
     :param consumer: gets the events after every poll. Without one, the stream is a page's.
     :param cursor: the last cursor that the stream was sent, or empty.
+    :param sees_presence: whether it is known to be no guest's. Every poll renews this.
     """
 
     credential: str
     stream: EventStream
     consumer: Callable[[FeedEvents], object] | None = None
     cursor: str = ""
+    sees_presence: bool = False
     written_at: float = float("-inf")
     present_until: float = float("-inf")
 
@@ -122,6 +124,8 @@ class ChangeFeed:
         """The number of pages' streams, by credential and account."""
         self._admissions: list[tuple[str, Deferred[str | None]]] = []
         self._cursor = ""
+        self.guests: frozenset[str | None] = frozenset()
+        """The guests among the listeners of the latest poll, including those whom it has admitted."""
         self._heads: Final[dict[str, int]] = {}
         """The last post of each stream that a publication has announced. Beacons repeat them."""
         self._polled_at = self._answered_at = float("-inf")
@@ -167,10 +171,10 @@ class ChangeFeed:
                 del self._page_credentials[subscription.credential, subscription.stream.account]
         self._subscriptions.pop(subscription, None)
 
-    def broadcast(self, event: bytes) -> None:
-        """Send an encoded event to all pages."""
+    def broadcast(self, event: bytes, *, is_presence: bool = False) -> None:
+        """Send an encoded event to all pages, or presence to those of members."""
         for subscription in tuple(self._subscriptions):
-            if subscription.consumer is None:
+            if subscription.consumer is None and (subscription.sees_presence or not is_presence):
                 subscription.stream.write(event)
 
     def stop(self) -> None:
@@ -259,7 +263,8 @@ class ChangeFeed:
             return
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
         self._answered_at = self._seconds()
-        if request.online and any(changes.users):
+        self.guests = frozenset(map(changes.users.__getitem__, changes.guests))
+        if request.online and changes.has_member:
             self._online_known_at = self._polled_at
             for online in changes.online:
                 self._note_online(online)
@@ -295,7 +300,7 @@ class ChangeFeed:
         for subscription, user, own in zip(subscriptions, changes.users, masks, strict=False):
             if subscription not in self._subscriptions:
                 continue
-            consumer = subscription.consumer
+            consumer, subscription.sees_presence = subscription.consumer, user not in self.guests
             if user is None or (
                 consumer and board_of(subscription.cursor) not in {"", board_of(self._cursor)}
             ):

@@ -1,6 +1,7 @@
 """Opens event streams: ``/api/events`` and ``/api/updates`` for scripts, and ``/api/feed`` for the page."""
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any, Final
 
 from bulletin.client.connection import ALL_TOPICS, BoardConnection
@@ -58,7 +59,7 @@ class StreamRoutes:
         self.streams: Final = OpenStreams()
         self.board_watch: Final = BoardWatch(link, seconds, call_later)
         self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer, self._online.note)
-        self._listeners: Final[set[ListenerEvents]] = set()
+        self._listeners: Final[dict[ListenerEvents, Subscription]] = {}
 
     async def open_feed(self, request: StreamingRequest) -> None:
         user, token = _credentials(request)
@@ -74,8 +75,9 @@ class StreamRoutes:
             delete_token_cookie(request, user)
         stream = self._open(request, account or "")
         if stream is not None:
-            self._subscribe(request, Subscription(credential, stream))
-            stream.write(self._online.initial_page_event(), self.build_event)
+            is_member = admitted not in self.feed.guests
+            self._subscribe(request, Subscription(credential, stream, sees_presence=is_member))
+            stream.write(self._online.initial_page_event() if is_member else b"", self.build_event)
 
     async def identify_reader(self, request: StreamingRequest) -> tuple[str, str]:
         """Return a reader's group and name. Those without a token are one group, since names cost nothing.
@@ -90,12 +92,12 @@ class StreamRoutes:
             if admitted is None:
                 raise Refusal(Code.NOT_AUTHORIZED)
             user = admitted
-        return f"account {user}" if token else "guests", user
+        return f"account {user}" if token else "anonymous", user
 
     async def serve_online(self, request: StreamingRequest) -> HttpResponse:
         """Tell a page which of the users in the lines of ``names`` are online."""
-        await self.identify_reader(request)
-        names = dict(query_fields(request)).get("names", "").split("\n")
+        _, user = await self.identify_reader(request)
+        names = [] if user in self.feed.guests else dict(query_fields(request)).get("names", "").split("\n")
         return HttpResponse(200, pack_json({"here": self._online.among(names)}) + b"\n")
 
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
@@ -115,12 +117,18 @@ class StreamRoutes:
         stream = self._open(request, account)
         if stream is not None:
             listener = Listener(token if credential == token else "", user, channels)
-            events = ListenerEvents(self._reads, stream, listener, self._online.initial_event)
-            request.notifyFinish().addBoth(lambda _: self._listeners.discard(events))
-            self._listeners.add(events)
-            self._subscribe(request, Subscription(credential, stream, events.receive))
+            is_member = not listener.token or (bool(account) and account not in self.feed.guests)
+            subscription = Subscription(credential, stream, sees_presence=is_member)
+            events = ListenerEvents(self._reads, stream, listener, partial(self._who_is_online, subscription))
+            subscription.consumer = events.receive
+            request.notifyFinish().addBoth(lambda _: self._listeners.pop(events))
+            self._listeners[events] = subscription
+            self._subscribe(request, subscription)
             events.receive(None)
         return None
+
+    def _who_is_online(self, subscription: Subscription) -> bytes:
+        return self._online.initial_event() if subscription.sees_presence else b""
 
     async def _admit_listener(
         self, request: StreamingRequest, user: str, token: str, channels: frozenset[str]
@@ -196,9 +204,10 @@ class StreamRoutes:
     def broadcast_presence(self) -> None:
         if event := self._online.change_event():
             if page_event := self._online.page_event(event):
-                self.feed.broadcast(page_event)
-            for listener in tuple(self._listeners):
-                listener.send_presence(event)
+                self.feed.broadcast(page_event, is_presence=True)
+            for listener, subscription in tuple(self._listeners.items()):
+                if subscription.sees_presence:
+                    listener.send_presence(event)
 
     def keep_alive(self) -> None:
         self.streams.broadcast(encode_event("alive", {}))

@@ -1,6 +1,7 @@
 """Decides who may hear of something: anybody at the proxy, or which listeners of a ``changes`` request."""
 
 from collections.abc import Iterable, Sequence, Set as AbstractSet
+from functools import cached_property
 from itertools import chain, compress, count
 from typing import Final
 
@@ -84,6 +85,18 @@ class Listeners:
         if len(names) > len(self.users) // 8:  # One pass over all listeners is then faster than sorting.
             return tuple(compress(count(), map(names.__contains__, self.users)))
         return tuple(sorted(chain.from_iterable(filter(None, map(self._positions.get, names)))))
+
+    @cached_property
+    def of_guests(self) -> tuple[int, ...]:
+        return self.of_users(self.guests)
+
+    @cached_property
+    def of_members(self) -> Audience:
+        """The listeners who aren't guests. Events about the whole board are only for them."""
+        return self.of_users(self._members) if self.guests else None
+
+    def all_members_but(self, positions: Iterable[int]) -> tuple[int, ...]:
+        return tuple(sorted(set(range(len(self.users))).difference(positions, self.of_guests)))
 
     def readers_of(self, channel: str) -> AbstractSet[str]:
         """Return the names of the listeners who may read a channel."""

@@ -21,6 +21,8 @@ from bulletin.core.board.settings import (
     DELETING,
     DISPLAY_NAME,
     FOLLOWING,
+    GUEST,
+    GUEST_UNTIL,
     IMPORTING,
     KEPT_REPORT,
     LEFTOVERS,
@@ -64,6 +66,8 @@ _CHANNEL: Final = StreamKind.CHANNEL
 _BOOKKEEPING: Final = frozenset({ARRIVAL, STAFF_POSTS, USAGE})
 """These cause no event. They are skipped early, since one command can write thousands."""
 
+_OF_PROFILE: Final = frozenset({PASSWORD, DISPLAY_NAME, MAY_INVITE, GUEST, GUEST_UNTIL})
+
 _BULKY: Final = frozenset(
     {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, *QUESTION_STATE}
 )
@@ -83,6 +87,7 @@ class Kind(IntEnum):  # A plain Enum computes its hash in Python.
     LISTING = auto()  # the channel, which was deleted or created again, or became private or public
     JOINED = auto()  # the user, who was registered
     PERSON = auto()  # the user, as everybody sees them
+    ENROLLED = auto()  # the user, who got a role and so may have come into a guest's sight
     ADMINISTRATOR = auto()  # the user, who was appointed or dismissed
     ACCOUNT = auto()  # the user, whose own settings or permissions changed
     READ = auto()  # the user; the conversation
@@ -174,7 +179,7 @@ class Journal:
                         self._put(change, index)
         # Once for a whole roster, and not for each member.
         for setting, subject in changed:
-            for change in self._changes_in_space(setting, subject):
+            for change in self._wider_changes(setting, subject):
                 self._put(change, index)
 
     def _went_with_post(self, row: SettingRow, rows: Sequence[Row]) -> bool:
@@ -204,7 +209,7 @@ class Journal:
             return [Change(Kind.READ, subject, detail=which)]
         if rule.of_user:
             candidates = {
-                Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME, MAY_INVITE),
+                Change(Kind.PERSON, subject): setting in _OF_PROFILE,
                 Change(Kind.ACCOUNT, subject): is_shown
                 or setting in (LINKED_IDENTITY, PASSWORD, PUSH, SAVED, SCHEDULED),
             }
@@ -219,6 +224,8 @@ class Journal:
                 or (is_channel and setting in (PINNED, PURGED, BULK_DELETED)),
                 Change(Kind.LISTING, subject): setting in (PRIVATE, REMOVED),
                 Change(Kind.ACCOUNT, which): setting == ROLE,
+                Change(Kind.ENROLLED, which): setting == ROLE
+                and bool(row.value and self._settings.guests.names),
             }
             candidates |= dict.fromkeys(self._changes_of_hiding(row), True)
         else:
@@ -238,8 +245,12 @@ class Journal:
             return [Change(Kind.VOTE, stream, seq, row.which)]
         return [] if row.setting == POLL else [Change(Kind.EDIT, stream, seq)]
 
-    def _changes_in_space(self, setting: str, subject: str) -> list[Change]:
-        """Return what a channel's setting changes for the other channels and the members of its space."""
+    def _wider_changes(self, setting: str, subject: str) -> list[Change]:
+        """Return what a setting changes for a space's channels and members, or a guest's channels and bots."""
+        if setting == GUEST:
+            bots, channels = self._settings.bots.bots_of(subject), self._settings.roles.channels_of(subject)
+            changes = [Change(kind, bot) for bot in bots for kind in (Kind.PERSON, Kind.ACCOUNT)]
+            return changes + [Change(Kind.CHANNEL, channel) for channel in sorted(channels)]
         if setting == SPACE:
             return [Change(Kind.ACCOUNT, user) for user in self._settings.roles.roles_in(subject)]
         channels = self._settings.spaces.channels_affected(setting, subject)

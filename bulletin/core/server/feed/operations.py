@@ -42,7 +42,7 @@ class FeedOperations:
         changes = await list_changes(
             context.request, query, context.board, self._journal(), announce, lambda: context.now().monotonic
         )
-        if query.online and any(changes.users):
+        if query.online and changes.has_member:
             return attrs.evolve(changes, online=self._presence.within(query.online, context.now()))
         return changes
 
@@ -66,6 +66,6 @@ class FeedOperations:
             self._presence.announce(user, context.now())
 
     def register(self, features: Features) -> None:
-        features.handle(ListChanges, self.changes)
-        features.handle(ListUpdates, self.updates)
-        features.handle(Present, self.announce_presence)
+        features.handle(ListChanges, self.changes, for_guests=True)
+        features.handle(ListUpdates, self.updates, for_guests=True)
+        features.handle(Present, self.announce_presence, for_guests=True)

@@ -1,9 +1,13 @@
 """The feed's events about people, for listeners that hold the whole list and for those that cache a part."""
 
 from collections.abc import Container, Iterator
+from functools import cache
 from itertools import chain
 from typing import Any, Final
 
+from bulletin.core.board.access.guests import rosters_of, sees_all_members
+from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ADMINISTRATOR, ERASED, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
@@ -51,7 +55,7 @@ def _describe(board: StateMachine, name: str, time: float, *, is_compact: bool) 
 
 
 def _neighbours(board: StateMachine, user: str, listeners: Listeners) -> set[int]:
-    """Return the positions of a user, of the administrators, and of those in the user's conversations."""
+    """Return the positions of a user, the administrators, and the members in the user's conversations."""
     settings = board.settings
     partners = settings.get_all(READ_POSITION, user)
     readers = (name for name in listeners.users if name and user in settings.get_all(READ_POSITION, name))
@@ -59,7 +63,25 @@ def _neighbours(board: StateMachine, user: str, listeners: Listeners) -> set[int
     positions = set(listeners.of_users(users))
     for audience in map(listeners.of_channel, settings.roles.channels_of(user)):
         positions.update(range(len(listeners.users)) if audience is None else audience)
-    return positions
+    return positions.difference(listeners.of_guests)
+
+
+def _seen_by_guests(
+    board: StateMachine, changes: list[Change], listeners: Listeners
+) -> list[tuple[Audience, list[str]]]:
+    """Group the new, changed and newly enrolled people by the guests who see them."""
+    settings, guests, kinds = board.settings, listeners.guests, (Kind.JOINED, Kind.PERSON, Kind.ENROLLED)
+    names = dict.fromkeys(one.name for one in changes if one.kind in kinds) if guests else {}
+    in_public = frozenset(guest for guest in guests if sees_all_members(settings, guest)) if names else guests
+    in_roster = cache(lambda roster: guests & settings.roles.roles_in(roster).keys())
+    groups: dict[frozenset[str], list[str]] = {}
+    for name in filter(board.has_user, names):
+        viewers = guests & settings.bots.with_bots(settings.bots.account_of(name))
+        viewers = viewers.union(*map(in_roster, rosters_of(settings, name)))
+        if name not in settings.guests.names:
+            viewers |= guests if settings.users.is_administrator(name) else in_public
+        groups.setdefault(viewers, []).append(name)
+    return [(listeners.of_users(viewers), seen) for viewers, seen in groups.items() if viewers]
 
 
 def people_events(
@@ -89,17 +111,20 @@ def people_events(
     if not is_partial:
         changed = list(dict.fromkeys(joined + changed))
     elif joined:
-        yield None, named(joined)
+        yield listeners.of_members, named(joined)
     if is_partial and len(changed) <= ADDRESSED_PEOPLE_MAX:
         for name in changed:
             if name in public_authors or name in appointed or board.settings.users.is_administrator(name):
-                yield None, described([name])
+                yield listeners.of_members, described([name])
             else:
                 near = _neighbours(board, name, listeners)
                 yield tuple(sorted(near)), described([name])
-                yield tuple(n for n in range(len(listeners.users)) if n not in near), named([name])
+                yield listeners.all_members_but(near), named([name])
     elif changed:
-        yield None, described(changed)
+        yield listeners.of_members, described(changed)
+    yield from (
+        (audience, described(names)) for audience, names in _seen_by_guests(board, changes, listeners)
+    )
     # Any page may show an erased name, such as in an old reaction, and must drop it at once.
     if is_cached and (erased := erased_users(board, changes)):
         yield None, {"event": "erased", "fingerprints": sorted(map(fingerprint, erased))}
@@ -116,9 +141,17 @@ def with_profiles(
         return event
     post = event["post"]
     named = post.get("user"), event.get("quoted", {}).get("user"), *post.get("mencoes", ())
+    if board.settings.guests.names:  # A guest among the readers may not see the others.
+        named = tuple(name for name in named if name and _is_party(board, post, name))
     people = [
         described.get(name) or described.setdefault(name, _describe(board, name, time, is_compact=True))
         for name in dict.fromkeys(named[:POST_PROFILES_MAX])
         if name and board.names.is_listed(name)
     ]
     return event | {"people": people}
+
+
+def _is_party(board: StateMachine, post: dict[str, Any], user: str) -> bool:
+    return "channel" in post and may_read(
+        board.settings, user, AuthMethod.TOKEN, StreamKind.CHANNEL, post["topic"]
+    )

@@ -50,7 +50,7 @@ from bulletin.core.server.feed.audience import Audience, Listeners, Strangers
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
 from bulletin.core.server.feed.people import erased_users, people_events, with_profiles
 from bulletin.core.server.feed.selection import is_unpublished, select_changes
-from bulletin.core.server.reading.queries import declared_settings, shared_channel_settings
+from bulletin.core.server.reading.queries import declared_settings, shared_channel_settings, without_others
 from bulletin.core.server.reading.thread_queries import one_thread
 from bulletin.core.server.request_steps import IndexQuery, Read, Request
 from bulletin.core.wire.fields import to_fields
@@ -105,7 +105,9 @@ async def list_changes(
             board.settings.users.has_password(user) or board.settings.policy == OPEN
         ):
             announce(user)
-    incomplete = Changes(cursor, listeners.users, is_complete=False, deliveries=())
+    incomplete = Changes(
+        cursor, listeners.users, is_complete=False, deliveries=(), guests=listeners.of_guests
+    )
     if since is None or not journal.horizon <= since <= applied:
         return incomplete
     changes, new_counts = _wanted(query, board, journal, since)
@@ -127,7 +129,9 @@ async def list_changes(
         board, changes, listeners, journal.public_authors, request.time, is_cached=query.caches_people
     )
     deliveries = _group(chain(people, events)) if listeners else ()
-    return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())
+    return Changes(
+        cursor, listeners.users, deliveries is not None, deliveries or (), guests=listeners.of_guests
+    )
 
 
 def _wanted(
@@ -358,10 +362,9 @@ def _events(
         return list(dict.fromkeys(change.name for change in changes if change.kind in kinds))
 
     if names(Kind.BOARD):
-        yield (
-            None,
-            {"event": "board", "settings": declared_settings(board, Reader.MEMBERS, {Scope.BOARD: ""})},
-        )
+        shown = declared_settings(board, Reader.MEMBERS, {Scope.BOARD: ""})
+        yield listeners.of_members, {"event": "board", "settings": shown}
+        yield listeners.of_guests, {"event": "board", "settings": without_others(shown, "")}
     yield from _thread_events(board, changes, listeners)
     attention = FeedAttention(board, listeners, posts.with_replied_to() if query.attention else (), time)
     yield from attention.events()
@@ -372,7 +375,9 @@ def _events(
     reactions = [one for one in changes if one.kind is Kind.REACTION]
     yield from _reaction_events(board, reactions, listeners, with_counts=query.reaction_counts)
     listed = set(names(Kind.LISTING) if query.caches_people else names(Kind.LISTING, Kind.CREATED))
-    yield from _creation_events(board, [name for name in names(Kind.CREATED) if name not in listed])
+    yield from _creation_events(
+        board, [name for name in names(Kind.CREATED) if name not in listed], listeners
+    )
     for channel in names(Kind.CHANNEL, Kind.CREATED, Kind.LISTING):
         yield from _channel_events(
             board, channel, listeners, is_listed=channel in listed, is_brief=query.caches_people
@@ -442,7 +447,8 @@ def _reaction_events(
             event = events.setdefault((channel, seq), empty)
             if not board.settings.users.is_erased(user):
                 event["added" if exists else "removed"].setdefault(emoji, []).append(user)
-    for (channel, seq), event in events.items():
+    # Consecutive events with one audience share its list.
+    for (channel, seq), event in sorted(events.items(), key=lambda item: item[0][0]):
         if with_counts:
             event["counts"] = dict(board.settings.reactions.counts(post_key(channel, seq)))
         yield listeners.of_channel(channel), event
@@ -494,13 +500,15 @@ def _thread_events(
             )
 
 
-def _creation_events(board: StateMachine, channels: list[str]) -> Iterator[tuple[Audience, Event]]:
+def _creation_events(
+    board: StateMachine, channels: list[str], listeners: Listeners
+) -> Iterator[tuple[Audience, Event]]:
     """Yield one event for all new private channels, which a gateway need not pass to their outsiders."""
     settings = board.settings
     if private := [
         name for name in channels if is_private(settings, name) and not settings.groups.is_group(name)
     ]:
-        yield None, {"event": "created", "channels": private}
+        yield listeners.of_members, {"event": "created", "channels": private}
 
 
 def _channel_events(
@@ -509,14 +517,16 @@ def _channel_events(
     """Yield a channel's settings for its readers, and what everybody may know of it if that has changed."""
     if not board.has_channel(channel) or channel in board.settings.trash.hidden:
         if not board.settings.groups.is_group(channel):  # Its last member gets an `account` event.
-            yield None, {"event": "channel", "channel": channel, "deleted": True}
+            # A guest gets an `account` event too, and only that once the roles are gone.
+            guests = listeners.of_users(
+                listeners.guests & board.settings.roles.stored_roles_in(channel).keys()
+            )
+            for audience in listeners.of_members, guests:
+                yield audience, {"event": "channel", "channel": channel, "deleted": True}
         return
     readers = listeners.of_channel(channel)
     if is_listed and is_private(board.settings, channel) and not board.settings.groups.is_group(channel):
-        yield (
-            tuple(sorted(set(range(len(listeners.users))).difference(readers or ()))),
-            {"event": "channel", "channel": channel},
-        )
+        yield listeners.all_members_but(readers or ()), {"event": "channel", "channel": channel}
     heads: Event = {"seq": board.last_seq(channel), "apagado_ate": board.settings.posts.purged_seq(channel)}
     if deleted := board.settings.posts.bulk_deleted(channel):
         heads["em_massa"] = [seq for pair in deleted for seq in pair]

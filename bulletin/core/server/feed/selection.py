@@ -13,7 +13,7 @@ POST_CHANGES_MAX: Final = 1000
 
 _OF_USERS: Final = Kind.READ, Kind.THREAD, Kind.ACCOUNT
 _OF_POSTS: Final = Kind.REACTION, Kind.VOTE, Kind.EDIT, Kind.MESSAGE
-_OF_PEOPLE: Final = Kind.JOINED, Kind.PERSON, Kind.ADMINISTRATOR
+_OF_PEOPLE: Final = Kind.JOINED, Kind.PERSON, Kind.ENROLLED, Kind.ADMINISTRATOR
 _OF_STREAMS: Final = *_OF_POSTS, Kind.CHANNEL, Kind.CREATED, Kind.LISTING
 
 
@@ -44,7 +44,7 @@ def select_changes(
         elif kind is Kind.CHANNEL:
             is_wanted = is_readable(name)
         elif kind not in _OF_POSTS:
-            is_wanted = True
+            is_wanted = kind is not Kind.ENROLLED or bool(listeners.guests)
         elif is_wanted := is_readable(name):
             counts[name] += 1
         else:

@@ -135,7 +135,7 @@ def _matching(
     candidates = sight.only if contacts is None else contacts
 
     def is_offered(user: str) -> bool:
-        is_reachable = user in sight and (contacts is None or user in contacts)
+        is_reachable = (contacts is None or user in contacts) and (not sight.is_limited or user in sight)
         if is_reachable and query.reachable and user in board.settings.guests.names:
             is_reachable = may_converse(board.settings, request.user, user)
         return is_reachable and names.is_listed(user) and (query.manage or user not in names.removed)

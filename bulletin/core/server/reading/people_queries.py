@@ -229,5 +229,5 @@ def describe_person(board: StateMachine, name: str, time: float) -> Person:
         settings.bots.owner_of(name),
         may_invite=bool(settings.get(MAY_INVITE, name)),
         is_guest=name in settings.guests.names,
-        guest_until=settings.guests.end_of(name),
+        guest_until=settings.guests.end_of(name) if settings.guests.ends else 0.0,
     )

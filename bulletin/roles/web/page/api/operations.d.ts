@@ -1059,6 +1059,7 @@ declare namespace Replies {
     complete: boolean;
     deliveries: Delivery[];
     online?: string[];
+    guests?: number[];
   }
   interface ChannelCreated {
     existente: boolean;
