@@ -1,25 +1,17 @@
 """Tests that the model and the state machine agree on who may write privately."""
 
-from random import Random
-
-import attrs
-from twisted.trial.unittest import SynchronousTestCase
-
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.gates import REVISION
 from bulletin.core.board.handlers.accounts import CREATE_CHANNEL, LOGIN, ChannelKind, NewToken
 from bulletin.core.board.handlers.group_conversations import OPEN_GROUP, GroupMembers
 from bulletin.core.board.handlers.marks import CAST_VOTE, PIN, REACT, Pin, Reaction, Vote
 from bulletin.core.board.handlers.posts import PUBLISH, SEND
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK, WebhookChange
-from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.errors import CODE_BY_WIRE_NAME, Reason
+from bulletin.core.errors import Reason
 from bulletin.core.operations.people import CreateLink
 from bulletin.core.operations.spaces import CreateSpace, JoinSpace, SetRoles, SpaceChannel
-from tests.core.board.command_builders import Driver, login
-from tests.equipment.linearizability.board_model import BoardModel
+from tests.linearizability.comparison_case import ComparisonCase
 
 USERS = ("ana", "bia", "caio", "dora", "edu")
 
@@ -64,24 +56,7 @@ def random_writes(rng):
             yield user, user.encode(), rng.choice(by_member)
 
 
-class ContactTests(SynchronousTestCase):
-    def compare(self, seed):
-        """Return the reasons of the refusals."""
-        rng, driver, model = Random(seed), Driver(StateMachine.empty(9, 99)), BoardModel(9, 99)
-        reasons = set()
-        for number, (user, auth, draft) in enumerate(random_writes(rng)):
-            command = attrs.evolve(
-                login(str(number), user, auth=auth, salt=rng.randbytes(16), revision=REVISION),
-                kind=draft.rule.kind,
-                target=draft.target,
-                message=draft.message,
-                payload=draft.payload.pack() if draft.payload else b"",
-            )
-            answer = driver.answer(command)
-            self.assertIs(model.apply(command).refused, CODE_BY_WIRE_NAME.get(answer.code), (command, answer))
-            reasons.add(answer.reason)
-        return reasons
-
+class ContactTests(ComparisonCase):
     def test_model_refuses_the_same_writes(self):
         expected = Reason.CONTACT_RESTRICTED, Reason.NEEDS_TEACHER, Reason.TEACHERS_ONLY
-        self.assertLessEqual({each.word for each in expected}, set().union(*map(self.compare, range(3))))
+        self.assertLessEqual({each.word for each in expected}, self.compare(random_writes, range(3)))

@@ -46,6 +46,9 @@ PREFERENCES: Final = ("avisos", "conversa_silenciada", "sossego", "pausa")
 OWN_SETTINGS: Final = ("lido", "ficha", "apelido", "push", "bloqueado", *PREFERENCES)
 """The settings that belong to the user who changes them."""
 
+USER_SETTINGS: Final = ("senha", "convida", "visitante", "visitante_ate")
+"""The settings of a user that an administrator changes."""
+
 _CHANNEL_WRITES: Final = (
     CommandKind.PUBLISH,
     CommandKind.EDIT,
@@ -137,6 +140,19 @@ class Accounts:
         """Return whether a user is a teacher, or the operator, whose name is empty."""
         return user == "" or bool(self.get("convida", user) or self.get("administrador", "", user))
 
+    def is_guest(self, user: str) -> bool:
+        return bool(self.get("visitante", user)) and self.get("politica") == "convite"
+
+    def has_ended(self, user: str, time: float) -> bool:
+        return bool(0 < (self.get("visitante_ate", user) or 0) <= time)
+
+    def sees(self, user: str, other: str) -> bool:
+        """Return whether a user may know of another: a guest only of administrators and fellow readers."""
+        if not self.is_guest(user) or other in (user, *self.administrators):
+            return True
+        channels = (key[1] for key in self.values if key[::2] == ("papel", user) and self.get(*key))
+        return any(self.can_read_channel(other, channel) for channel in channels)
+
     def webhook_creator(self, command: Command) -> str:
         """Return the creator of the webhook that has sent a command, or an empty string."""
         key = command.auth.hex() if isinstance(command.auth, bytes) else ""
@@ -196,8 +212,11 @@ class Accounts:
         if self.get("banido", "", requester.user):
             return Code.USER_REMOVED
         is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
-        if requester.auth is AuthMethod.INVALID_TOKEN or (
-            requester.auth is AuthMethod.UNAUTHENTICATED and not is_open
+        has_ended = requester.auth is AuthMethod.TOKEN and self.has_ended(requester.user, command.time)
+        if (
+            has_ended
+            or requester.auth is AuthMethod.INVALID_TOKEN
+            or (requester.auth is AuthMethod.UNAUTHENTICATED and not is_open)
         ):
             return Code.NOT_AUTHORIZED
         if requester.auth is AuthMethod.UNAUTHENTICATED and self.is_webhook_name(requester.user):
@@ -236,6 +255,7 @@ class Accounts:
         posts = command.kind in (CommandKind.PUBLISH, CommandKind.ASK_ANONYMOUSLY)
         announces = posts and self.get("anuncios", channel)
         needed = MODERATOR if announces else 1 if self.get("privado", channel) else 0
+        needed = max(needed, bool(channel) and self.is_guest(requester.user))
         outside = self._rank(requester, channel) < needed and requester.auth is not AuthMethod.WEBHOOK
         if outside or self.get("arquivado", channel):
             return Code.FORBIDDEN
@@ -321,7 +341,8 @@ class Accounts:
 
     def can_manage_webhooks(self, requester: Requester, channel: str) -> bool:
         """Return whether the requester may manage a channel's webhooks. An empty ``channel`` means the board."""
-        return self._is_common(channel) or self._rank(requester, channel) == OWNER
+        may_manage = self._is_common(channel) or self._rank(requester, channel) == OWNER
+        return may_manage and not self.is_guest(requester.user)
 
     def _is_common(self, channel: str) -> bool:
         """Return whether everybody manages a channel's webhooks and pins."""
@@ -333,12 +354,15 @@ class Accounts:
 
     def pin(self, requester: Requester, channel: str, pin: Pin, clock: int) -> Code | None:
         """Pin or unpin a post that exists. Return the error code of the refusal, or None."""
-        if not self._is_common(channel) and self._rank(requester, channel) < MODERATOR:
+        is_common = self._is_common(channel) and not self.is_guest(requester.user)
+        if not is_common and self._rank(requester, channel) < MODERATOR:
             return Code.FORBIDDEN
         self.set(SettingChange("fixado", channel, str(pin.seq), None if pin.removes else clock), 0.0)
         return None
 
-    def change_link(self, requester: Requester, command: Command, users: list[str]) -> Code | None:
+    def change_link(
+        self, requester: Requester, command: Command, users: list[str], channels: list[str]
+    ) -> Code | None:
         """Create or revoke a link. Return the error code of the refusal, or None."""
         change, is_local = LinkChange.unpack(command.payload), requester.auth is AuthMethod.ADMINISTRATOR
         if self._rank(requester, "") < OWNER or (change.kind == "setup" and not is_local):
@@ -347,7 +371,32 @@ class Accounts:
             return Code.NO_SUCH_USER
         if self.get("banido", "", change.user):
             return Code.USER_REMOVED
-        return self.links.change(change, "" if is_local else requester.user, command.time)
+        is_new = change.id not in self.links.by_id or self.links.by_id[change.id].expires_at <= command.time
+        refused = (
+            self._guest_link_refusal(change, channels, command.time) if change.for_guests and is_new else None
+        )
+        return refused or self.links.change(change, "" if is_local else requester.user, command.time)
+
+    def _guest_link_refusal(self, change: LinkChange, channels: list[str], time: float) -> Code | None:
+        if self.get("politica") != "convite":
+            return Code.FORBIDDEN
+        for channel in change.channels:
+            if channel not in channels or self.get("removido", channel):
+                return Code.NO_SUCH_CHANNEL
+            if self.get("privado", channel):
+                return Code.FORBIDDEN
+        return Code.INVALID_FIELD if 0 < change.until <= time else None
+
+    def guest_refusal(self, change: SettingChange) -> Code | None:
+        """Return the error code for a value that doesn't fit a user's being a guest, or not being one."""
+        user = change.which or change.subject
+        is_marked = bool(self.get("visitante", user))
+        conflicts = {
+            "visitante": self.get("politica") != "convite" or self.is_teacher(user),
+            "visitante_ate": not is_marked,
+            **dict.fromkeys(("administrador", "convida"), is_marked),
+        }
+        return Code.FORBIDDEN if change.value and conflicts.get(change.setting) else None
 
     def person_refusal(self, requester: Requester, change: SettingChange, time: float) -> Code | None:
         """Return the error code for a permitted change that the rules about people refuse, or None."""
@@ -450,7 +499,8 @@ class Accounts:
         """Return whether a user may read a channel. ``reader`` is empty for an unauthenticated request."""
         if not reader and self.get("politica") == "convite":
             return False
-        return not self.get("privado", channel) or self.get("papel", channel, reader) is not None
+        needs_role = self.get("privado", channel) or self.is_guest(reader)
+        return not needs_role or self.get("papel", channel, reader) is not None
 
     def can_read_as(self, user: str, channel: str) -> bool:
         """Return whether a user may read a channel, logged in if they have a password."""
@@ -471,6 +521,7 @@ class Accounts:
 
     def remove_channel(self, channel: str) -> None:
         """Drop a deleted channel's settings, except those that record its deletion, its last post and its being a group's."""
+        self.links.forget_channel(channel)
         for setting, subject, which in list(self.values):
             if subject == channel and setting not in ("removido", "apagado_ate", "grupo"):
                 del self.values[setting, subject, which]
@@ -487,8 +538,9 @@ class Accounts:
         if self.get("banido", "", user):
             return Code.USER_REMOVED
         verifier = self.get("senha", user)
-        if new_token.checked_verifier_hash != (b"" if verifier is None else secret_hash(verifier)):
-            return Code.NOT_AUTHORIZED
+        is_proven = new_token.checked_verifier_hash == (b"" if verifier is None else secret_hash(verifier))
+        if not is_proven or self.has_ended(user, time):
+            return Code.FORBIDDEN if is_proven else Code.NOT_AUTHORIZED
         if link is not None:
             link.used_by = new_token.request
         elif verifier is None and (space := self.space_of_link(new_token.invite)):
@@ -499,10 +551,22 @@ class Accounts:
             self.values["papel", space, user] = "membro"
         elif verifier is None and not (is_admitted or self._is_invited(new_token.invite, time)):
             return Code.WRONG_INVITE
+        self._mark_if_guest(user, "" if verifier or link or is_admitted else new_token.invite, time)
         self._add_token(user, new_token, time)
         if new_token.rehashed_verifier:
             self.values["senha", user, ""] = new_token.rehashed_verifier
         return None
+
+    def _mark_if_guest(self, user: str, invite: str, time: float) -> None:
+        """Make a new account a guest if its link says so. The simulated join rules admit members."""
+        link, is_team = self.links.find(invite, time), self.get("finalidade") == "equipe"
+        if link is not None and link.guest_channels is not None:
+            public = (name for name in link.guest_channels if not self.get("privado", name))
+            self.values |= {("papel", channel, user): "membro" for channel in public}
+            self.values |= {("visitante_ate", user, ""): link.guest_until} if link.guest_until else {}
+        elif not (is_team and self.get("politica") == "convite" and self.space_of_link(invite)):
+            return
+        self.values["visitante", user, ""] = True
 
     def demote_for_first_setup(self, channel: str, revision: int) -> None:
         if revision >= Gate.FIRST_SETUP_TAKES_OVER and not self.administrators:
@@ -552,7 +616,14 @@ class Accounts:
             self.values[key] = time + change.value  # type: ignore[operator]
         else:
             self.values[key] = change.value
-        if change.setting in ("anuncios", "fios") and change.value:
+        self._apply_effects(change)
+
+    def _apply_effects(self, change: SettingChange) -> None:
+        if change.setting == "visitante" and change.value:
+            self._revoke_webhooks(attrs.evolve(change, which=change.subject))
+        elif change.setting == "visitante":
+            self.values.pop(("visitante_ate", change.subject, ""), None)
+        elif change.setting in ("anuncios", "fios") and change.value:
             self.values.pop(
                 ("fios" if change.setting == "anuncios" else "anuncios", change.subject, ""), None
             )

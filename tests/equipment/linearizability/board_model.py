@@ -53,10 +53,17 @@ from bulletin.core.operations.threads import (
 )
 from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.core.wire.publications import Published
-from tests.equipment.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
+from tests.equipment.linearizability.account_model import (
+    OWN_SETTINGS,
+    USER_SETTINGS,
+    Accounts,
+    Requester,
+    auth_method_of,
+)
 from tests.equipment.linearizability.anonymity_model import PSEUDONYM, Anonymity
 from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.equipment.linearizability.contact_model import Contact
+from tests.equipment.linearizability.guest_model import Guests
 from tests.equipment.linearizability.identity_model import Identities
 from tests.equipment.linearizability.report_model import ModelReport, Reports
 from tests.equipment.linearizability.request_content import content_of_command
@@ -250,6 +257,8 @@ class BoardModel:
         first_refusal = self._refusal_before_target(requester, command, refused)
         if first_refusal is not None:
             return WriteOutcome(first_refusal)
+        if not refused and Guests(self.accounts, self.users, self._has_message).forbids(requester, command):
+            return WriteOutcome(self._target_refusal(requester, command) or Code.FORBIDDEN)
         if not refused and self._contact.forbids(requester, command):
             return self._refuse_contact(requester, command)
         changes: dict[int, Callable[[Requester, Command], WriteOutcome]] = {
@@ -297,14 +306,19 @@ class BoardModel:
 
     def _refuse_contact(self, requester: Requester, command: Command) -> WriteOutcome:
         """Return the outcome of a command that the contact rule forbids. Its target is checked first."""
-        refused = None
-        if command.kind == CommandKind.SET:
-            refused = self._setting_access_refusal(requester, SettingChange.unpack(command.payload))
-        elif command.kind == CommandKind.CREATE_CHANNEL:
-            refused = self._name_refusal(command.target, StreamKind.CHANNEL)
-            if not refused and self._kind_of(command.target):
-                return WriteOutcome(existing=True)
+        refused = self._target_refusal(requester, command)
+        if not refused and command.kind == CommandKind.CREATE_CHANNEL and self._kind_of(command.target):
+            return WriteOutcome(existing=True)
         return WriteOutcome(refused or Code.FORBIDDEN)
+
+    def _target_refusal(self, requester: Requester, command: Command) -> Code | None:
+        if command.kind == CommandKind.SET:
+            return self._setting_access_refusal(requester, SettingChange.unpack(command.payload))
+        is_creation = command.kind == CommandKind.CREATE_CHANNEL
+        return self._name_refusal(command.target, StreamKind.CHANNEL) if is_creation else None
+
+    def _has_message(self, inbox: str, seq: int) -> bool:
+        return inbox in self.users and 0 < seq <= len(self._posts[inbox])
 
     def _deletes_own_post(self, requester: Requester, command: Command) -> bool:
         """Return whether the server took a deletion for the author's. `_edit_or_delete` checks who wrote."""
@@ -404,6 +418,7 @@ class BoardModel:
                 ("administrador", "", user): True,
                 ("papel", channel, user): "dono",
             }
+            accounts.set(SettingChange("visitante", user, "", None), command.time)
             accounts.store_setup_choices(login, channel)
         return WriteOutcome(existing=existing)
 
@@ -446,7 +461,7 @@ class BoardModel:
     def _link(self, requester: Requester, command: Command) -> WriteOutcome:
         if self._identities.forbids_link(requester, command):
             return WriteOutcome(Code.FORBIDDEN)
-        return WriteOutcome(self.accounts.change_link(requester, command, self.users))
+        return WriteOutcome(self.accounts.change_link(requester, command, self.users, self.channels))
 
     def _pin(self, requester: Requester, command: Command) -> WriteOutcome:
         pin, channel = Pin.unpack(command.payload), command.target
@@ -931,7 +946,7 @@ class BoardModel:
 
     def _setting_access_refusal(self, requester: Requester, change: SettingChange) -> Code | None:
         """Return the error code for a setting whose subject is missing, or that the requester may not change."""
-        of_user = change.setting in (*OWN_SETTINGS, "senha", "convida")
+        of_user = change.setting in (*OWN_SETTINGS, *USER_SETTINGS)
         if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
         if not of_user and self.accounts.is_hidden(change.subject):
@@ -973,6 +988,7 @@ class BoardModel:
             or self.accounts.setting_block_refusal(requester, change)
             or self.accounts.person_refusal(requester, change, command.time)
             or self._value_refusal(change)
+            or self.accounts.guest_refusal(change)
         )
 
     def _value_refusal(self, change: SettingChange) -> Code | None:
@@ -1046,7 +1062,11 @@ class BoardModel:
 
     def _webhook_list_refusal(self, channel: str, reader: str, forbidden: Code) -> Code | None:
         """Return the error code with which listing webhooks must be refused, or None if it is allowed."""
-        if channel and self._kind_of(channel) is not StreamKind.CHANNEL:
+        if (
+            channel
+            and self._kind_of(channel) is not StreamKind.CHANNEL
+            and not self.accounts.is_guest(reader)
+        ):
             return Code.NO_SUCH_CHANNEL
         requester = Requester(reader, AuthMethod.TOKEN if reader else AuthMethod.UNAUTHENTICATED)
         return None if self.accounts.can_manage_webhooks(requester, channel) else forbidden
@@ -1089,15 +1109,15 @@ class BoardModel:
         """
         match query, result:
             case ListUsers(_, after), UserNames(names, more):
-                return self._compare_listing(self.users, StreamKind.INBOX, after, names, more=more)
+                is_seen = partial(self.accounts.sees, reader)
+                return self._compare_listing(self.users, is_seen, after, names, more=more)
             case ListChannels(_, after), ChannelNames(names, more, _, titles, archived, spaces):
                 if not all(
                     self.accounts.can_read_channel(reader, name) for name in (*titles, *archived, *spaces)
                 ):
                     return "the reply reveals the title or state of a channel that the reader may not read"
-                return self._compare_listing(
-                    self._channels_of(reader), StreamKind.CHANNEL, after, names, more=more
-                )
+                is_listed = self._channels_of(reader).__contains__
+                return self._compare_listing(self.channels, is_listed, after, names, more=more)
             case ListWebhooks(_, _, channel), WebhookList(webhooks):
                 listed = {webhook.id: webhook.name for webhook in webhooks}
                 expected = self.accounts.of("gancho", channel)
@@ -1124,9 +1144,13 @@ class BoardModel:
         return self._compare_group_read(query, result, reader)
 
     def _channels_of(self, reader: str) -> list[str]:
-        """Return all channels except other people's group conversations."""
-        get = self.accounts.get
-        return [name for name in self.channels if not get("grupo", name) or get("papel", name, reader)]
+        """Return all channels except other people's group conversations. A guest gets only those with a role."""
+        get, is_guest = self.accounts.get, self.accounts.is_guest(reader)
+        return [
+            name
+            for name in self.channels
+            if not (is_guest or get("grupo", name)) or get("papel", name, reader)
+        ]
 
     def _compare_group_read(self, query: Query, result: Result, reader: str) -> str | None:
         get, administrators = self.accounts.get, self.accounts.administrators
@@ -1158,7 +1182,7 @@ class BoardModel:
                         bool(get("banido", "", name)),
                     )
                     for name in self.users
-                    if not self.accounts.is_webhook_name(name)
+                    if not self.accounts.is_webhook_name(name) and self.accounts.sees(reader, name)
                 ]
             case CountReplies(channel=channel), _:
                 threads = self._threads(channel)
@@ -1203,14 +1227,22 @@ class BoardModel:
         return threads
 
     def _compare_listing(
-        self, names: list[str], kind: StreamKind, after: str | None, listed: tuple[str, ...], *, more: bool
+        self,
+        names: list[str],
+        is_listed: Callable[[str], bool],
+        after: str | None,
+        listed: tuple[str, ...],
+        *,
+        more: bool,
     ) -> str | None:
-        if after is not None and self._kinds.get(after) is not kind:
+        if after is not None and after not in names:
             expected: list[str] = []
         else:
             expected = names if after is None else names[names.index(after) + 1 :]
             expected = [
-                name for name in expected if self._kind_of(name) and not self.accounts.is_hidden(name)
+                name
+                for name in filter(is_listed, expected)
+                if self._kind_of(name) and not self.accounts.is_hidden(name)
             ]
         return _compare_prefix(expected, list(listed), more=more, limit=len(expected))
 
@@ -1233,6 +1265,7 @@ class BoardModel:
                 ],
             }
         user = query.user or reader
+        is_guest = self.accounts.is_guest(user)
         known = [name for name in self._channels_of(reader) if not self.accounts.is_hidden(name)]
         readable = [name for name in known if self.accounts.can_read_channel(reader, name)]
         expected = {
@@ -1241,7 +1274,10 @@ class BoardModel:
             "politica": get("politica") or "aberto",
             "contato": get("contato") or "todos",
             "criar_canais": get("criar_canais") or "todos",
-            "silenciado": of("silenciado"),
+            "silenciado": {
+                name: end for name, end in of("silenciado").items() if name == user or not is_guest
+            },
+            "visitante": is_guest,
             "senha": get("senha", user) is not None,
             "denuncias": len(self._reports.seen_by(user)) if reader == user != "" else None,
         }

@@ -16,6 +16,7 @@ class ModelLink:
 
     :param creator: the administrator who issued it, or empty.
     :param used_by: the request that used it, or empty.
+    :param guest_channels: the channels of the guests that it creates, or None if it creates none.
     """
 
     kind: str
@@ -23,6 +24,8 @@ class ModelLink:
     creator: str
     expires_at: float
     used_by: bytes = b""
+    guest_channels: list[str] | None = None
+    guest_until: float = 0.0
 
 
 @attrs.define(eq=False)
@@ -55,7 +58,10 @@ class Links:
             return Code.INVALID_LINK
         if change.kind != "invite":
             self.drop_unused(change.kind, change.user)
-        self.by_id[change.id] = ModelLink(change.kind, change.user, creator, time + change.days * _DAY)
+        link = self.by_id[change.id] = ModelLink(change.kind, change.user, creator, time + change.days * _DAY)
+        if change.for_guests:
+            link.guest_channels, link.guest_until = list(change.channels), change.until
+            link.expires_at = min(link.expires_at, change.until or link.expires_at)
         return None
 
     def drop_unused(self, kind: str, user: str = "") -> None:
@@ -64,6 +70,11 @@ class Links:
             for id_, link in self.by_id.items()
             if link.used_by or (link.kind, link.user) != (kind, user)
         }
+
+    def forget_channel(self, channel: str) -> None:
+        for link in self.by_id.values():
+            if link.guest_channels and channel in link.guest_channels:
+                link.guest_channels.remove(channel)
 
     def drop_issued_by(self, user: str) -> None:
         self.by_id = {id_: link for id_, link in self.by_id.items() if link.creator != user}

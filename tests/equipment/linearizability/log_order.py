@@ -189,6 +189,7 @@ class _Replay:
     _logged_in: set[str] = attrs.field(init=False, factory=set)
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
+    _time: float = attrs.field(init=False, default=0.0)
     _early: list[ReadCall] = attrs.field(init=False, factory=list)
     _unexplained: list[tuple[Place, Marks]] = attrs.field(init=False, factory=list)
     """The marks that pages have shown, and that their posts have not had since the page's position."""
@@ -196,7 +197,7 @@ class _Replay:
     def apply(self, position: int, command: Command) -> None:
         if position <= self._last:
             self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
-        self._last = position
+        self._last, self._time = position, command.time
         outcome = self.model.apply(command, position)
         self._was_invite_only |= self.model.accounts.get("politica") == "convite"
         if command.kind in (CommandKind.LOGIN, CommandKind.SSO_LOGIN) and command.payload:
@@ -248,7 +249,7 @@ class _Replay:
         )
         return (
             Code.NOT_AUTHORIZED
-            if call.token and not is_valid
+            if call.token and (not is_valid or accounts.has_ended(call.reader, self._time))
             else self.model.read_refusal(call.query, call.reader)
         )
 

@@ -2,6 +2,8 @@
 
 from typing import Any, TypeAlias
 
+import attrs
+
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import Command, secret_hash, token_id
 from bulletin.core.board.content.attachments import blob_hash, references_to, split_pieces
@@ -39,7 +41,7 @@ from bulletin.core.operations.threads import (
 )
 from bulletin.core.operations.trash import DeleteTrashed, MoveToTrash, RestoreFromTrash
 from bulletin.core.operations.webhooks import CreateWebhook, PublishByWebhook, RevokeWebhook
-from tests.equipment.linearizability.account_model import OWN_SETTINGS
+from tests.equipment.linearizability.account_model import OWN_SETTINGS, USER_SETTINGS
 from tests.equipment.linearizability.command_kinds import CommandKind
 
 RequestContent: TypeAlias = tuple[int, str, str, str, Any]
@@ -107,13 +109,17 @@ def _content_of_setting_request(request: Write) -> RequestContent:
             return CommandKind.JOIN_LINK, user, space, "", JoinLinkChange(link_id).pack()
         case CreateLink(user, kind, key, which, days):
             link = LinkChange(token_id(key), kind.value, which, days or (7 if kind == "invite" else 1))
+            channels = tuple(sorted(set(request.channels)))
+            link = attrs.evolve(
+                link, for_guests=request.for_guests, channels=channels, until=request.guest_until
+            )
             return CommandKind.LINK, user, "", "", link.pack()
         case RevokeLink(user, link_id):
             return CommandKind.LINK, user, "", "", LinkChange(link_id).pack()
         case PinPost(user, channel, seq, removes):
             return CommandKind.PIN, user, channel, "", Pin(seq, removes).pack()
         case SetSetting(user, what, channel, which, value, keeps_webhooks):
-            names_user = what in ("senha", "apelido", "convida")
+            names_user = what in ("apelido", *USER_SETTINGS)
             subject = (which or user) if names_user else user if what in OWN_SETTINGS else channel
             return (
                 CommandKind.SET,

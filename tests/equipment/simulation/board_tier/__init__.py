@@ -7,6 +7,7 @@
     clients, sso_client                       clients with a random workload; one that uses single sign-on
     conversation_workload, people_workload    threads, polls and groups; links, removals, names and pins
     report_workload, space_workload           reports of posts; spaces
+    guest_workload                            guests
     intruders                                 malicious users, and the checks that they gain nothing
     faults                                    the faults of this tier
     safety, liveness, files                   the checks of safety, of progress, and of attachments

@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.core.clocks import Instant
 from tests.equipment.simulation.board_tier.clients import Call, SimulatedClient
+from tests.equipment.simulation.board_tier.guest_workload import GuestClient
 from tests.equipment.simulation.board_tier.intruders import (
     MaliciousAdministrator,
     MaliciousMember,
@@ -85,6 +86,7 @@ class BoardCluster(Run):
         self.intruders += make(MaliciousAdministrator, options.favours_conversations, 1)
         self.clients += self.intruders + make(SpaceClient, options.has_spaces, 2 * options.loops)
         self.clients += make(SsoClient, options.has_sso, 2 * options.loops)
+        self.clients += make(GuestClient, options.has_guests, 2 * options.loops)
         self.groups: list[str] = []
         self.is_load_running = True
         self.calls: list[Call] = []

@@ -46,6 +46,9 @@ Only these have the malicious administrator, beside whom no other administrator 
 SPACES_SHARE: Final = 0.6
 """The fraction of the remaining runs that have a client which runs spaces."""
 
+GUESTS_SHARE: Final = 0.5
+"""The fraction of those runs that also have a client which makes guests."""
+
 SSO_SHARE: Final = 0.5
 """The fraction of the runs without any of these that have a client which uses single sign-on."""
 
@@ -65,6 +68,9 @@ REQUIRED_EVENTS: Final = (
     "asked_anonymously",
     "space_joined",
     "contact_refused",
+    "guest_link_used",
+    "guest_refused",
+    "guest_ended",
     "trashed_restored",
     "trashed_deleted",
     "reported",
@@ -89,6 +95,7 @@ class BoardOptions:
     :param favours_files: see :data:`FILES_SHARE`.
     :param favours_conversations: see :data:`CONVERSATIONS_SHARE`.
     :param has_spaces: see :data:`SPACES_SHARE`.
+    :param has_guests: see :data:`GUESTS_SHARE`.
     :param has_sso: see :data:`SSO_SHARE`.
     :param skip: the sequence numbers of injections to leave out.
     """
@@ -105,6 +112,7 @@ class BoardOptions:
     favours_files: bool = False
     favours_conversations: bool = False
     has_spaces: bool = False
+    has_guests: bool = False
     has_sso: bool = False
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
@@ -130,7 +138,11 @@ class BoardOptions:
         has_spaces = not (options.favours_files or has_conversations) and rng.random() < SPACES_SHARE
         has_sso = not (options.favours_files or has_conversations or has_spaces) and rng.random() < SSO_SHARE
         return attrs.evolve(
-            options, favours_conversations=has_conversations, has_spaces=has_spaces, has_sso=has_sso
+            options,
+            favours_conversations=has_conversations,
+            has_spaces=has_spaces,
+            has_guests=has_spaces and rng.random() < GUESTS_SHARE,
+            has_sso=has_sso,
         )
 
     def __str__(self) -> str:

@@ -44,8 +44,8 @@ SPACES: Final = ("Turma 7º", "Turma 7º B")
 TEACHER: Final = GROUP_USERS[-1]
 
 _CONTACT_REFUSALS: Final = (Reason.NEEDS_TEACHER, Reason.TEACHERS_ONLY)
-_MARK: Final = "sigilo"
-_MARKED_TEXT: Final = re.compile(f"{_MARK}[0-9a-f]{{8}}")
+MARK: Final = "sigilo"
+_MARKED_TEXT: Final = re.compile(f"{MARK}[0-9a-f]{{8}}")
 
 
 class SpaceClient(SimulatedClient):
@@ -122,9 +122,9 @@ class SpaceClient(SimulatedClient):
     def _participation(self, user: str, space: str, channel: str, key: str) -> Write | Query:
         rng, level = self.rng, self._level()
         if rng.random() < 0.05:  # The simulated store builds its whole index for this.
-            return Search(level, user, _MARK, None, None, 50)
+            return Search(level, user, MARK, None, None, 50)
         requests: tuple[Write | Query, ...] = (
-            *[Publish(user, channel, f"{_MARK}{rng.getrandbits(32):08x}")] * 3,
+            *[Publish(user, channel, f"{MARK}{rng.getrandbits(32):08x}")] * 3,
             JoinSpace(user, key),
             History(level, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 20)),
             ShowSettings(level, user, rng.choice((channel, space, ""))),
