@@ -13,6 +13,7 @@ from bulletin.cli.admin.control_client import (
     fetch_accounts,
     fetch_administrators,
     fetch_people_pages,
+    send_batch,
     send_request,
 )
 from bulletin.cli.admin.departure_preview import Preview
@@ -25,12 +26,12 @@ from bulletin.cli.lists.leavers import read_leavers
 from bulletin.cli.lists.options import Words
 from bulletin.cli.lists.preview import describe_columns, notify_of_encodings
 from bulletin.cli.members import report_revoked
-from bulletin.cli.output import name_list
-from bulletin.cli.progress import with_progress
+from bulletin.cli.output import describe_refusal, name_list
+from bulletin.cli.progress import Progress
 from bulletin.cli.spreadsheets import as_cell, table_line
 from bulletin.core.board.settings import BANNED
 from bulletin.core.class_lists.headings import Column
-from bulletin.core.errors import N_
+from bulletin.core.errors import N_, Refusal
 from bulletin.core.operations.accounts import Account
 from bulletin.core.operations.erasure import EraseUser, ListUserPosts
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
@@ -41,6 +42,9 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_reader import find_server_directories
 from bulletin.system import SYSTEM
+
+_REMOVALS_PER_BATCH: Final = 50
+"""A batch is applied in one turn of the server, and each removal also ends logins, roles and bots."""
 
 _REMOVAL: Final = N_("This ends the logins, roles and bots of these people ({number}). Their posts stay.")
 _ERASURE: Final = N_(
@@ -268,8 +272,15 @@ def _say_spared(admin: Admin, names: Sequence[str]) -> None:
 async def _remove_listed(admin: Admin, chosen: Mapping[str, Account], *, keep_webhooks: bool) -> None:
     show, remaining = admin.show, [name for name in chosen if not chosen[name].person.is_removed]
     webhooks = [] if keep_webhooks else await _lost_webhooks(admin, remaining)
-    for name in with_progress(show, N_("Removing"), remaining):
-        await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
+    with Progress(show.console) as progress:
+        for start in range(0, len(remaining), _REMOVALS_PER_BATCH):
+            progress.bar(show.translate(N_("Removing")), start, len(remaining), f"{start} / {len(remaining)}")
+            names, now = remaining[start : start + _REMOVALS_PER_BATCH], admin.now().wall
+            batch = [(SetSetting("", BANNED, "", name, True, keep_webhooks), now) for name in names]
+            for name, result in zip(names, await send_batch(admin, batch), strict=True):
+                if isinstance(result, Refusal):
+                    why = describe_refusal(result, "", show.language)
+                    raise UserError(N_("{name} was not removed: {why}"), name=name, why=why)
     report_revoked(show, webhooks)
     show.say(N_("People removed: {number}"), number=len(chosen))
     show.record(type="removed", users=list(chosen))

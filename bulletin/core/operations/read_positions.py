@@ -4,9 +4,9 @@ from typing import Annotated, Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers.read_positions import GENERATION_MAX, MARK_READ, PositionBatch
-from bulletin.core.board.settings import READ_POSITION, RULES
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.channels import POSITION_LINE, POSITIONS
 from bulletin.core.operations.replies import Noted
@@ -17,6 +17,9 @@ from bulletin.core.wire.fields import Field, Integer
 
 POSITIONS_PER_WRITE_MAX: Final = 500
 """This keeps a request below the 64 KiB that a browser sends after its page has closed."""
+
+_GENERATION: Final = Integer(0, GENERATION_MAX)
+_SEQ: Final = Integer(0, CLOCK_MAX)
 
 
 def _parse(text: str, field: str) -> list[tuple[str, int, int]]:
@@ -29,8 +32,8 @@ def _parse(text: str, field: str) -> list[tuple[str, int, int]]:
     return [
         (
             validation.name(name, field),
-            Integer(0, GENERATION_MAX)(int(generation), field),
-            RULES[READ_POSITION].values.check(int(seq), field),
+            _GENERATION(int(generation), field),
+            _SEQ(int(seq), field),
         )
         for _, generation, seq, name in lines
     ]
