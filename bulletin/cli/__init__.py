@@ -11,6 +11,7 @@
     connect, connect_address, login   saving a board; choosing its transport; passwords and devices
     take_back                         revoking bots, webhooks and links after a new password
     posting, reading, polls           write posts; show and follow them; vote
+    later, times                      saved and scheduled posts; reading and describing their times
     finding, threads, unread          search, pins and mentions; threads; unread posts
     channels, moderation              list and create channels; change their settings
     guests                            a guest's end date; what a link lets its holder read

@@ -46,6 +46,10 @@ RECEIPT: Final = Option(
     "receipt", FLAG, N_("also print a receipt, which can later prove that the post is unchanged")
 )
 REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post to reply to"))
+AT: Final = Option(
+    "at", TEXT, N_("send it later: after a time such as 2h, at the next 08:00, or at 2027-03-01T08:00")
+)
+WEEKLY: Final = Option("weekly", FLAG, N_("repeat it every week, at the same local time"))
 
 
 def _parse_readable_paths(text: str) -> tuple[Path, ...]:

@@ -26,10 +26,10 @@ from bulletin.client.connection import (
     Refused,
     connection_settings,
 )
+from bulletin.client.later import Sent
 from bulletin.client.renewal import LoginRenewal
 from bulletin.client.space_names import fetch_space_names, unavailable_names
 from bulletin.core.errors import N_, Code, Reason
-from bulletin.core.operations.replies import Posted
 from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM
 
@@ -169,8 +169,8 @@ class CommandRunner(CommandJob):
     # Helpers for commands
 
     async def post(
-        self, send: Callable[..., Awaitable[Posted]], id_: str | None, files: Sequence[Path]
-    ) -> Posted:
+        self, send: Callable[..., Awaitable[Sent]], id_: str | None, files: Sequence[Path]
+    ) -> Sent:
         """Send a post. If its outcome is unknown, the user is later told how to retry it safely.
 
         :param send: sends the post, given its ``id``.

@@ -65,9 +65,10 @@ def describe_poll(language: Language, poll: Poll) -> str:
         else N_("Poll with one answer, {voters}. Everybody sees who voted for what.")
     )
     voters = language.count("{number} voter", "{number} voters", poll.voters)
-    return language.translate(
+    text = language.translate(
         rules, voters=voters if poll.voters else language.translate(N_("no voters yet"))
     )
+    return text + " " + language.translate(N_("Voting is closed.")) if poll.closed else text
 
 
 def poll_results(language: Language, poll: Poll) -> list[tuple[str, str, list[str]]]:

@@ -1,4 +1,4 @@
-"""The ``vote`` command."""
+"""The commands ``vote`` and ``close-poll``."""
 
 from collections.abc import Sequence
 
@@ -40,6 +40,21 @@ async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[s
         await refuse_in_own_anonymous_thread(board, channel, seq)
     await board.vote(channel, seq, *(number for typed in choices for number in _numbers(post.poll, typed)))
     await show_post(host, await board.fetch(stream, seq) or post)
+
+
+@command(
+    "close-poll",
+    N_("Closes poll NUMBER, so that its result stays as it is. Its author and the channel's moderators may."),
+    CHANNEL,
+    NUMBER,
+    options=(Option("reopen", FLAG, N_("let people vote again")),),
+    needs_user=True,
+)
+async def close_poll(host: CommandContext, channel: str, seq: int, *, reopen: bool = False) -> None:
+    """Close or reopen a poll, and print it with its counts."""
+    await host.board.close_poll(channel, seq, reopen=reopen)
+    if post := await host.board.fetch(Stream(StreamKind.CHANNEL, channel), seq):
+        await show_post(host, post)
 
 
 def _numbers(poll: Poll, typed: str) -> list[int]:

@@ -3,11 +3,12 @@
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from bulletin import invocation
 from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import (
+    AT,
     CHANNEL,
     CHOICES,
     DESCRIPTION,
@@ -19,29 +20,33 @@ from bulletin.cli.arguments import (
     RECEIPT,
     REPLY,
     USER,
+    WEEKLY,
 )
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
 from bulletin.core.errors import N_
-from bulletin.core.operations.replies import Posted
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM
 
+_POST_OPTIONS: Final = FILE, DESCRIPTION, REPLY, AT, WEEKLY, ID, RECEIPT
 
-@command("post", "", CHANNEL, POST_TEXT, options=(FILE, DESCRIPTION, REPLY, ID, RECEIPT), needs_user=True)
+
+@command("post", "", CHANNEL, POST_TEXT, options=_POST_OPTIONS, needs_user=True)
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
-    post = partial(client.board.publish, channel, text, reply=reply or 0)
+    method = client.board.publish if options["at"] is None else client.board.publish_later
+    post = partial(method, channel, text, reply=reply or 0)
     await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
     if _shows_warnings(client):
         await warn_about_mentions(client.board, client.show, channel, text)
 
 
-@command("send", "", USER, POST_TEXT, options=(FILE, DESCRIPTION, REPLY, ID, RECEIPT), needs_user=True)
+@command("send", "", USER, POST_TEXT, options=_POST_OPTIONS, needs_user=True)
 async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
-    post = partial(client.board.send, user, text, reply=reply or 0)
+    method = client.board.send if options["at"] is None else client.board.send_later
+    post = partial(method, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
     await _warn_about_privacy(client, user)
 
@@ -79,7 +84,7 @@ async def _warn_about_privacy(client: CommandRunner, partner: str | None) -> Non
 
 async def _post(
     client: CommandRunner,
-    post: Callable[..., Awaitable[Posted]],
+    post: Callable[..., Awaitable[Any]],
     stream: str,
     message: str,
     *,
@@ -87,11 +92,28 @@ async def _post(
     file: Sequence[Path] | None,
     receipt: bool,
     description: Sequence[str] | None = None,
+    at: str | None = None,
+    weekly: bool = False,
 ) -> None:
     if description:
         if len(description) != len(file or ()):
             raise UsageError(N_('give one --description for each --file, or "" for a file without one'))
         post = partial(post, descriptions=description)
+    if at is not None:
+        if receipt:
+            raise UsageError(N_("a scheduled post has no receipt yet. Remove --receipt"))
+        from bulletin.cli.later import schedule  # noqa: PLC0415 - an ordinary post must start quickly
+
+        await schedule(
+            client,
+            lambda **when: client.post(partial(post, **when), id, file or ()),
+            stream,
+            at,
+            weekly=weekly,
+        )
+        return
+    if weekly:
+        raise UsageError(N_("--weekly needs --at, with the time of the first post"))
     posted = await client.post(post, id, file or ())
     client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
 

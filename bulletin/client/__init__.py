@@ -31,6 +31,7 @@ their fields. Its modules are internal:
     spaces, space_names       its methods for spaces; resolving a space's name, and ``SPACE/TITLE``
     channel_paths             replaces ``SPACE/TITLE`` in its requests
     trash                     its methods that trash, restore and delete spaces and channels
+    later                     its methods for saved posts, reminders and scheduled posts
     deletions                 waits for a permanent deletion that outlasts its request
     reports                   its methods that report posts and review reports
     connection, reactor       sockets and timers; Twisted on asyncio
@@ -66,7 +67,9 @@ from bulletin.core.operations.directory import (
     ClassListRead,
     Profile,
 )
+from bulletin.core.operations.files import Attachment
 from bulletin.core.operations.home import Home, Question, QuestionChannel
+from bulletin.core.operations.later_replies import Later, SavedItem, SavedPage, Scheduled, ScheduledPost
 from bulletin.core.operations.logins import Grant, GrantList
 from bulletin.core.operations.people_replies import About, GuestTerms, Link, LinkChecked, Person
 from bulletin.core.operations.receipts import SeenBy
@@ -85,6 +88,7 @@ from bulletin.core.wire.publications import Published
 
 __all__ = [
     "About",
+    "Attachment",
     "Board",
     "Bot",
     "Caught",
@@ -105,6 +109,7 @@ __all__ = [
     "GrantList",
     "GuestTerms",
     "Home",
+    "Later",
     "Link",
     "LinkChecked",
     "LinkKind",
@@ -130,6 +135,10 @@ __all__ = [
     "Reported",
     "Revised",
     "RolesChanged",
+    "SavedItem",
+    "SavedPage",
+    "Scheduled",
+    "ScheduledPost",
     "SeenBy",
     "Space",
     "SpaceEntered",

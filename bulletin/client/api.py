@@ -8,7 +8,7 @@ import os
 import re
 import socket
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from functools import partial
 from itertools import chain
 from math import inf
@@ -32,9 +32,9 @@ from bulletin.client.arguments import (
     wrong_type,
 )
 from bulletin.client.attachments import (
-    attachment_line,
     cancel_uploads,
     download,
+    with_attachment_lines,
 )
 from bulletin.client.bots import BotOperations
 from bulletin.client.channel_paths import ChannelPaths
@@ -48,11 +48,11 @@ from bulletin.client.connection import (
 )
 from bulletin.client.deletions import outlast_deletion
 from bulletin.client.downloads import save
+from bulletin.client.later import LaterOperations, Sent
 from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
 from bulletin.client.outages import outlast_outage, retry_in_handler
 from bulletin.client.outgoing_files import (
-    Descriptions,
-    Files,
+    PostOptions,
     PostUploader,
     Progress,
     descriptions_of,
@@ -64,7 +64,7 @@ from bulletin.client.reports import ReportOperations
 from bulletin.client.suggestions import closest_match
 from bulletin.client.trash import TrashOperations
 from bulletin.core.board.commands import Value
-from bulletin.core.board.model import File, StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -82,7 +82,6 @@ from bulletin.core.limits import NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.operations import basics as requests, replies, settings as setting_requests, webhooks
 from bulletin.core.operations.anonymous import AskAnonymously
 from bulletin.core.operations.english import english_settings, wire_setting
-from bulletin.core.operations.files import Attachment
 from bulletin.core.operations.polls import CreatePoll
 from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage
 from bulletin.core.operations.table import Query, ReadLevel, Write
@@ -113,15 +112,6 @@ _NAME_ATTRIBUTES: Final = frozenset(chain.from_iterable(_ATTRIBUTES_BY_FIELD.val
 _NewPost = requests.Publish | requests.Send | AskAnonymously
 
 
-class PostOptions(TypedDict, total=False):
-    """The optional keyword arguments of `Board.publish` and `Board.send`."""
-
-    id: str | None
-    files: Files
-    descriptions: Descriptions
-    progress: Progress
-
-
 class PageOptions(TypedDict, total=False):
     """The keyword arguments that select a page of posts; see `Board.history`."""
 
@@ -144,7 +134,7 @@ class NewWebhook:
     address: str
 
 
-class Board(ReportOperations, TrashOperations, BotOperations):
+class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.
@@ -471,17 +461,24 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         return self.secret or ("" if is_callers_id else self._default_secret)
 
     async def _post(self, request: _NewPost, **extras: Unpack[PostOptions]) -> Posted:
-        id_ = extras.get("id")
         if isinstance(request, AskAnonymously):
-            # Without a secret in them, classmates could compute the ids of each person's files.
-            file_secret = self.link.caller.token or ""
-            id_ = id_ or token_hex(16)  # The session's counter would show a gap between named posts.
+            # The session's counter would show a gap between named posts.
+            extras["id"] = extras.get("id") or token_hex(16)
         else:
-            request, file_secret = attrs.evolve(request, secret=self._secret_for(id_)), ""
+            request = attrs.evolve(request, secret=self._secret_for(extras.get("id")))
+        return await self._post_with_files(request, self._ask_to_post, extras)
+
+    async def _post_with_files(
+        self, request: Any, send: Callable[[Any, str | None], Awaitable[Sent]], extras: PostOptions
+    ) -> Sent:
+        """Upload a post's files, if it has any, and then call ``send`` with the complete request and its id."""
+        id_ = extras.get("id")
+        # Without a secret in them, classmates could compute the ids of each person's files.
+        file_secret = (self.link.caller.token or "") if isinstance(request, AskAnonymously) else ""
         sources = sources_of(extras.get("files"))
         descriptions = descriptions_of(extras.get("descriptions"), len(sources))
         if not sources:
-            return await self._ask_to_post(request, id_)
+            return await send(request, id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
         settings, progress = await self.settings(mine=True), extras.get("progress", lambda *_: None)
         uploader = PostUploader(
@@ -491,9 +488,9 @@ class Board(ReportOperations, TrashOperations, BotOperations):
         files = tuple(
             attrs.evolve(file, description=text) for file, text in zip(attached, descriptions, strict=True)
         )
-        message = _with_attachment_lines(request.message, files, page)
+        message = with_attachment_lines(request.message, files, page)
         try:
-            return await self._ask_to_post(attrs.evolve(request, message=message, files=files), id_)
+            return await send(attrs.evolve(request, message=message, files=files), id_)
         except Refused as refused:
             if is_final(refused):
                 await cancel_uploads(self.link, self.user, (file.id for file in attached))
@@ -625,7 +622,7 @@ class Board(ReportOperations, TrashOperations, BotOperations):
             return text
         page = (await self.settings(mine=True)).get(PAGE_URL) or ""
         body, _ = split_attachment_lines(text, post.files)
-        return _with_attachment_lines(body, post.files, page)
+        return with_attachment_lines(body, post.files, page)
 
     async def delete(self, channel: str | Published | Posted, seq: int | None = None) -> None:
         """Delete a post: ``delete(post)`` or ``delete(channel, seq)``. See `edit` for the time limit."""
@@ -926,10 +923,6 @@ def default_device_name(suffix: str = "") -> str:
     """
     name = socket.gethostname()[: NAME_BYTES_MAX - len(suffix)] + suffix
     return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
-
-
-def _with_attachment_lines(text: str, files: Iterable[Attachment | File], page: str) -> str:
-    return "\n".join(filter(None, (text, *(attachment_line(page, file.id, file.name) for file in files))))
 
 
 def _read_level(*, local: bool) -> ReadLevel:

@@ -12,7 +12,7 @@ from bulletin.core.board.model import File
 from bulletin.core.errors import Reason
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.operations.files import CancelUpload, Download, Upload
+from bulletin.core.operations.files import Attachment, CancelUpload, Download, Upload
 from bulletin.core.operations.replies import FileRead
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.pacing import (
@@ -184,3 +184,7 @@ def text_with_attachments(text: str, files: Sequence[File], page: str = "") -> s
 def with_description(label: str, file: File) -> str:
     """Return an attachment's label, followed on the same line by its description, if it has one."""
     return f"{label}: {' '.join(file.description.split())}" if file.description else label
+
+
+def with_attachment_lines(text: str, files: Iterable[Attachment | File], page: str) -> str:
+    return "\n".join(filter(None, (text, *(attachment_line(page, file.id, file.name) for file in files))))

@@ -18,7 +18,7 @@ from bulletin.core.operations.channels import POSITIONS_MAX, CountUnread
 from bulletin.core.operations.home import Home, ShowHome
 from bulletin.core.operations.people import DeleteRecent, OpenGroup
 from bulletin.core.operations.people_replies import GroupOpened, Person, PostsDeleted
-from bulletin.core.operations.polls import CastVote
+from bulletin.core.operations.polls import CastVote, ClosePoll
 from bulletin.core.operations.read_positions import POSITIONS_PER_WRITE_MAX, MarkRead
 from bulletin.core.operations.receipts import SeenBy, ShowSeenBy
 from bulletin.core.operations.replies import Amended, Noted, PublishedPage, SettingsShown
@@ -139,6 +139,10 @@ class ConversationOperations(DirectoryOperations):
     async def vote(self, channel: str, seq: int, *options: int) -> None:
         """Vote for the options with these numbers, from 1, in place of an earlier vote. Without any, take that back."""
         await self.ask(CastVote(self.user, channel, seq, options), Amended)
+
+    async def close_poll(self, channel: str, seq: int, *, reopen: bool = False) -> None:
+        """Freeze a poll's votes, or reopen it. Only its author and the channel's moderators may."""
+        await self.ask(ClosePoll(self.user, channel, seq, reopen), Amended)
 
     # Group conversations
 

@@ -8,7 +8,7 @@ from functools import partial
 from hashlib import sha256
 from io import BytesIO, IOBase, StringIO
 from pathlib import Path
-from typing import IO, Any, Final
+from typing import IO, Any, Final, TypedDict
 
 from twisted.internet.defer import CancelledError
 
@@ -187,3 +187,12 @@ def _warn_of_quota(warn: Callable[..., object], stored: PieceStored) -> None:
     if stored.quota_in_trash:
         template = N_("The trash holds {size} of them, until it is emptied.")
         warn(template, size=format_size(stored.quota_in_trash))
+
+
+class PostOptions(TypedDict, total=False):
+    """The optional keyword arguments of `Board.publish` and `Board.send`."""
+
+    id: str | None
+    files: Files
+    descriptions: Descriptions
+    progress: Progress

@@ -32,6 +32,13 @@ send [--file people.csv] [--reply 1] [--id a] bia oi
 poll [--multiple] [--reply 1] [--id a] geral Onde? sala pátio
 group [--leave] bia Çé
 react [--remove] geral 1 👍
+publish [--at 2h] geral oi
+send [--at 2h] bia oi
+publish --at 2h [--weekly] geral oi
+send --at 2h [--weekly] bia oi
+save [--remove] geral 1
+saved [--before 2] [--limit 1]
+close-poll [--reopen] geral 1
 pin [--remove] geral 1
 resolve [--remove] geral 1
 report [--to-admins] geral 1
@@ -105,6 +112,7 @@ TESTED_ELSEWHERE = re.compile(
     r"(add-machine|backup|clocks|doctor|download|export|import|rescue|restore|storage|upgrade) .*"
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
     r"|space sync --(adopt|remove-left)|users --(map|unless-in-use)|vote --remove"
+    r"|scheduled edit --.*"
     r"|(purpose|remove-machine|sso (setup|optional)|webhook) --yes|webhook --invite"
 )
 """These act on files or other processes, after a successful write, or only on rare data."""

@@ -8,6 +8,7 @@
     line_parser                  parses and completes input lines
     slash_commands               the commands that exist only in sessions
     conversation_commands        those for threads, polls and group conversations
+    later_commands               those for saved posts, reminders and scheduled posts
     outbox                       queues writes until the board acknowledges them
     subscriptions                follows channels and the inbox, and tracks read positions
     read_positions               exchanges read positions with the board

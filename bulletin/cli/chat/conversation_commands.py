@@ -102,6 +102,16 @@ async def vote(session: Session, seq: int, text: str) -> None:
     await polls.vote(session, session.outbox.require_channel(), seq, choices, remove=removes)
 
 
+@command("encerrar-enquete", "close-poll", N_("close poll #NUMBER"), NUMBER)
+async def close_poll(session: Session, seq: int) -> None:
+    await polls.close_poll(session, session.outbox.require_channel(), seq)
+
+
+@command("reabrir-enquete", "reopen-poll", N_("reopen poll #NUMBER"), NUMBER)
+async def reopen_poll(session: Session, seq: int) -> None:
+    await polls.close_poll(session, session.outbox.require_channel(), seq, reopen=True)
+
+
 # Group conversations
 
 

@@ -45,7 +45,7 @@ _PASTED_CODE: Final = re.compile(rf"//\s|(?=.*\n)(?://|/\*.*\*/|{_PATH.pattern})
 """Matches a comment or a path at the start of a text."""
 
 COMMANDS: Final[list[Command]] = [
-    load_command(ENTRIES[name]) for name in ("search", "mentions", "reports", "devices", "logout")
+    load_command(ENTRIES[name]) for name in ("search", "mentions", "saved", "reports", "devices", "logout")
 ]
 """The commands shared with the command line. :mod:`bulletin.cli.chat.slash_commands` adds the others."""
 

@@ -24,7 +24,7 @@ from bulletin.cli.output import (
 from bulletin.cli.profile import with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
-from bulletin.core.board.attention import UNFOLLOWED, Viewer
+from bulletin.core.board.attention import UNFOLLOWED, Viewer, is_reminder
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
 from bulletin.core.clocks import Instant
@@ -329,7 +329,7 @@ class Renderer(Printer):
 
     def _remember(self, post: Published, *, new: bool) -> None:
         """Record what later posts and commands need to know about a post that is shown."""
-        key, is_own = (post.stream, post.seq), post.user == self.user
+        key, is_own = (post.stream, post.seq), post.user == self.user and not is_reminder(post)
         if is_own and (self.last_own_post is None or self.last_own_post.clock <= post.clock):
             self.last_own_post = post
         if post.resolved:
@@ -418,7 +418,7 @@ class Renderer(Printer):
         if post.imported:
             return False
         if post.user == self.user or post.kind is StreamKind.INBOX:
-            return post.user != self.user
+            return post.user != self.user or is_reminder(post)
         users, everyone = self._mentions(post)
         return (everyone or self.user in users) and not self._viewer(post).ignores(post.user, post.stream)
 

@@ -13,6 +13,7 @@ from typing import Any, Final
 from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, reports, take_back
 from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import CHANNEL, EMOJI, NAME_WORDS, NUMBER, USER, WHEN
+from bulletin.cli.chat import later_commands
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -42,8 +43,8 @@ from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
 from bulletin.cli.unread import mark_read, mark_unread
-from bulletin.client.api import PostOptions
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.outgoing_files import PostOptions
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
@@ -429,13 +430,23 @@ async def escalate(session: Session, seq: int, text: str | None) -> None:
     await reports.report(session, session.outbox.require_channel(), seq, [text or ""], to_admins=True)
 
 
-_CONVERSATION_COMMANDS: Final = (reply, react, file, describe, download, delete, edit, report)
+_CONVERSATION_COMMANDS: Final = (
+    reply,
+    react,
+    file,
+    describe,
+    download,
+    delete,
+    edit,
+    report,
+    *later_commands.CONVERSATION_COMMANDS,
+)
 
 
 @command(
     "com",
     "with",
-    N_("use /reply, /react, /file, /describe, /download, /report, /edit or /delete on private messages"),
+    N_("use /reply, /react, /file, /later, /save, /edit or a similar command on private messages"),
     USER,
     Argument(N_("COMMAND"), "line", is_text=True),
 )
@@ -443,10 +454,12 @@ async def with_(session: Session, user: str, line: str) -> None:
     parsed = parse_line(line if line.startswith("/") else f"/{line}", session.show.language)
     if not isinstance(parsed, ParsedCommand) or parsed.command.run not in _CONVERSATION_COMMANDS:
         raise UserError(
-            N_(
-                "Only /reply, /react, /file, /describe, /download, /report, /edit and /delete work on private "
-                "messages."
-            )
+            N_("Only these commands work on private messages: {commands}"),
+            commands=", ".join(
+                slash_name(each, session.show.language)
+                for each in COMMANDS
+                if each.run in _CONVERSATION_COMMANDS
+            ),
         )
     await parsed.command.run(session, partner=await session.board.resolve_user(user), **parsed.values)
 

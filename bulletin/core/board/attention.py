@@ -6,7 +6,7 @@ settings, so the search thread can use it too; :mod:`bulletin.core.notifications
 
 from collections.abc import Container, Mapping
 from enum import Enum, auto
-from typing import Final
+from typing import Final, Protocol
 
 import attrs
 
@@ -53,7 +53,17 @@ def parent_author(parent: Post) -> str:
     return "" if parent.by_webhook or parent.anonymous else parent.user
 
 
-def is_reminder(post: Post) -> bool:
+class _Mentioning(Protocol):
+    """A post, as the board or a client has it."""
+
+    @property
+    def kind(self) -> StreamKind: ...
+
+    @property
+    def mentions(self) -> tuple[str, ...] | None: ...
+
+
+def is_reminder(post: _Mentioning) -> bool:
     """Return whether the board delivered a note to its own author, for whom it is news, unlike a typed one."""
     return post.kind is StreamKind.INBOX and bool(post.mentions)
 

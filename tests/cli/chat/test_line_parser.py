@@ -168,7 +168,9 @@ class CompletionTests(SynchronousTestCase):
 
     def test_command_completion_prefers_the_users_language_and_includes_a_summary(self):
         self.assertEqual(self.completions("/jo"), ["/join "])
-        self.assertEqual(self.completions("/en", "pt"), ["/entrar ", "/enquete "])
+        self.assertEqual(
+            self.completions("/en", "pt"), ["/entrar ", "/enviar-agora ", "/enquete ", "/encerrar-enquete "]
+        )
         self.assertEqual(self.completions("/", "pt")[:3], ["/login ", "/usuarios", "/criar "])
         self.assertEqual(self.completions("  /jo"), ["/join "])
         (join,) = complete("/joi", self.names, PORTUGUESE)

@@ -1,0 +1,188 @@
+"""The coroutines of `Board` that save posts, set reminders and send posts later. All need a login."""
+
+import time
+from abc import abstractmethod
+from collections.abc import Awaitable, Callable
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Any, TypeVar, Unpack
+
+import attrs
+
+from bulletin.client.arguments import check_seq, clean_text, reject_posts, wrong_type
+from bulletin.client.attachments import with_attachment_lines
+from bulletin.client.community import CommunityOperations
+from bulletin.client.connection import AnyResult, Refused
+from bulletin.client.mistakes import warn_of_invalid_reply, warn_of_unknown_arguments
+from bulletin.client.outgoing_files import PostOptions
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import PAGE_URL
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.formatting.captions import split_attachment_lines
+from bulletin.core.limits import PAGE_POSTS_DEFAULT
+from bulletin.core.operations import later as requests
+from bulletin.core.operations.later_replies import Later, SavedPage, Scheduled, ScheduledPost
+from bulletin.core.operations.replies import Amended, Noted, Posted
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.wire.publications import Published
+from bulletin.system.time_zone import local_zone
+
+When = datetime | timedelta | float
+"""A time, which is local unless it has a zone; a delay from now; or seconds since the epoch."""
+
+Sent = TypeVar("Sent")
+
+
+def _seconds(when: When) -> float:
+    if isinstance(when, timedelta):
+        return float(round(time.time() + when.total_seconds()))
+    if isinstance(when, datetime):
+        return when.timestamp()
+    if not isinstance(when, int | float):
+        raise wrong_type("a datetime, a timedelta, or seconds since the epoch", when)
+    return float(when)
+
+
+def _zone_of(when: When) -> str:
+    """Return the zone whose wall clock a weekly post follows: that of its time, or else this machine's."""
+    return getattr(getattr(when, "tzinfo", None), "key", None) or local_zone()
+
+
+class LaterOperations(CommunityOperations):
+    """A base class of `bulletin.client.Board`, which implements the abstract members."""
+
+    notes_language = ""
+    """The language of reminders, and of the notes about posts that were not sent. The default is English."""
+
+    @abstractmethod
+    async def ask(self, request: Any, expected: type[AnyResult], *, id: str | None = None) -> AnyResult: ...  # noqa: A002 - the wire's own word
+
+    @abstractmethod
+    async def received(self, sender: str, seq: int) -> Published: ...
+
+    @abstractmethod
+    async def _post_with_files(
+        self, request: Any, send: Callable[[Any, str | None], Awaitable[Sent]], extras: PostOptions
+    ) -> Sent: ...
+
+    # Saved posts and reminders
+
+    async def save(self, channel: str, seq: int, *, remove: bool = False) -> None:
+        """Save a post, or remove it and its reminder from the saved ones.
+
+        :param channel: a channel, or the recipient of a private message.
+        """
+        await self._ask_about_post(requests.SavePost(self.user, channel, "", check_seq(seq), remove), Amended)
+
+    async def remind(self, channel: str, seq: int, at: When, text: str = "") -> Scheduled:
+        """Save a post, and get a note with ``text`` and a link to it later. This replaces an earlier reminder.
+
+        :param at: a `datetime`, which is local unless it has a zone; a `timedelta`; or seconds since the epoch.
+        """
+        request = requests.RemindOfPost(
+            self.user, channel, "", check_seq(seq), _seconds(at), clean_text(text), self.notes_language
+        )
+        return await self._ask_about_post(request, Scheduled)
+
+    async def _ask_about_post(
+        self, request: requests.SavePost | requests.RemindOfPost, expected: type[AnyResult]
+    ) -> AnyResult:
+        try:
+            return await self.ask(request, expected)
+        except Refused as refused:
+            if refused.refusal.code is not Code.NO_SUCH_CHANNEL:
+                raise
+            try:  # Users and channels never share a name.
+                return await self.ask(attrs.evolve(request, channel="", receiver=request.channel), expected)
+            except Refused as other:
+                is_unknown = other.refusal.code is Code.NO_SUCH_USER
+                raise (refused if is_unknown else other) from None
+
+    async def saved(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> SavedPage:
+        """Return the saved posts, the latest saved first. ``before`` is the ``number`` of the last one seen."""
+        return await self.ask(requests.ListSaved(ReadLevel.LINEARIZABLE, before, limit), SavedPage)
+
+    async def later(self) -> Later:
+        """Return the scheduled posts and reminders, and which posts are saved."""
+        return await self.ask(requests.ShowLater(ReadLevel.LINEARIZABLE, self.notes_language), Later)
+
+    # Scheduled posts
+
+    async def publish_later(
+        self,
+        channel: str,
+        text: str | bytes = "",
+        *,
+        at: When,
+        weekly: bool = False,
+        reply: int = 0,
+        **extras: Unpack[PostOptions],
+    ) -> Scheduled:
+        """Like `publish`, but the board posts it at a later time. ``at`` is as for `remind`.
+
+        :param weekly: repeat it at the same wall time, in the `ZoneInfo` of ``at`` or else this machine's zone.
+        """
+        reject_posts(channel, reply)
+        warn_of_invalid_reply(reply)
+        request = requests.SchedulePost(self.user, channel, "", clean_text(text), 0, weekly, reply=reply)
+        return await self._schedule(request, at, extras)
+
+    async def send_later(
+        self,
+        user: str,
+        text: str | bytes = "",
+        *,
+        at: When,
+        weekly: bool = False,
+        reply: int = 0,
+        **extras: Unpack[PostOptions],
+    ) -> Scheduled:
+        """Like `publish_later`, for a private message. One to yourself is a reminder."""
+        reject_posts(user, reply)
+        clock = (await self.received(user, reply)).clock if reply else 0
+        request = requests.SchedulePost(self.user, "", user, clean_text(text), 0, weekly, reply=clock)
+        return await self._schedule(request, at, extras)
+
+    async def _schedule(self, request: requests.SchedulePost, at: When, extras: PostOptions) -> Scheduled:
+        warn_of_unknown_arguments(extras, {"at", "weekly", "reply", *PostOptions.__annotations__})
+        if request.is_weekly and extras.get("files"):  # before they are uploaded in vain
+            raise Refused(Refusal(Code.INVALID_FIELD, "arquivos", Reason.WEEKLY_ATTACHMENTS), "")
+        zone = _zone_of(at) if request.is_weekly else ""
+        request = attrs.evolve(request, at=_seconds(at), time_zone=zone, language=self.notes_language)
+        return await self._post_with_files(
+            request, lambda ready, id_: self.ask(ready, Scheduled, id=id_), extras
+        )
+
+    async def scheduled_post(self, number: int) -> ScheduledPost:
+        """Return one of the scheduled posts or reminders.
+
+        :raises Refused: there is none with this number, perhaps because it was sent.
+        """
+        for post in (await self.later()).scheduled:
+            if post.number == number:
+                return post
+        raise Refused(Refusal(Code.NO_SUCH_POST, "numero", Reason.NOT_SCHEDULED), "")
+
+    async def reschedule(
+        self, number: int, text: str | bytes = "", *, at: When | None = None, weekly: bool | None = None
+    ) -> None:
+        """Change a scheduled post's text or time, but not its files. A stopped one resumes if its time is ahead."""
+        post, message = await self.scheduled_post(number), clean_text(text)
+        if message and post.files:
+            page = (await self.settings(mine=True)).get(PAGE_URL) or ""
+            message = with_attachment_lines(split_attachment_lines(message, post.files)[0], post.files, page)
+        request = partial(requests.ReschedulePost, self.user, number, message, is_weekly=weekly)
+        if at is None and weekly and not post.is_weekly:
+            at = post.at
+        await self.ask(request() if at is None else request(at=_seconds(at), time_zone=_zone_of(at)), Noted)
+
+    async def send_scheduled(self, number: int) -> Posted:
+        """Send a scheduled post now, even a stopped one. A weekly one keeps its next time."""
+        post = await self.scheduled_post(number)
+        posted = await self.ask(requests.SendScheduled(self.user, number), Posted)
+        kind = StreamKind.CHANNEL if post.channel else StreamKind.INBOX
+        return attrs.evolve(posted, kind=kind, stream=post.channel or post.receiver)
+
+    async def unschedule(self, number: int) -> None:
+        """Cancel a scheduled post or a reminder."""
+        await self.ask(requests.UnschedulePost(self.user, number), Noted)
