@@ -74,6 +74,24 @@ class TableTests(SynchronousTestCase):
                 (row,) = EnrolmentReader().read(f"space,user,role,Situação no Diário\n7A,ana,,{word}").rows
                 self.assertEqual(row.status, status, word)
 
+    def test_spanish_table_in_a_sync_and_an_erasure(self):
+        text = "Espacio;Usuario;Rol;Estado\n7A;ana;Profesora;Activa\n7A;bia;Alumna;Baja\n7A;1;Madre;Activa"
+        rows = [(row.role, row.status) for row in EnrolmentReader().read(text).rows]
+        self.assertEqual(rows, [(OWNER, Status.ACTIVE), ("", Status.LEFT), ("", Status.UNKNOWN)])
+        self.assertEqual(
+            leavers("Usuario;Apellidos;Nombre;Grupo\nana;Luna;Ana;1A\nbia;Sol;Bia;1B"), ["ana", "bia"]
+        )
+        self.assertEqual(leavers("Usuario;Estado\nana;Egresada\nbia;Baja definitiva"), ["ana", "bia"])
+        for heading, cell in (
+            ("Estado", "Baja"),
+            ("Estado", "Baja California"),
+            ("Estado en el curso", "Retirada"),
+            ("Fecha de baja", "2026-06-30"),
+            ("Repite", "Sí"),
+            ("Statut", "Sortie"),
+        ):
+            self.assertRaises(UserError, leavers, f"Usuario;{heading}\nana;{cell}")
+
     def test_which_columns_are_guessed_to_be_a_status(self):
         for heading, one, other, is_status in (
             ("Fase", "Cursando", "Trancado", True),

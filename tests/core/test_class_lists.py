@@ -1,8 +1,11 @@
 """Whom the rows of a class list choose."""
 
+import re
+
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.groups import Choice
 from bulletin.core.class_lists.people import ListTooLong
 from bulletin.core.class_lists.reader import ENTRIES_MAX, Entry, read_class_list
 
@@ -297,3 +300,62 @@ class UnknownLanguageTests(SynchronousTestCase):
     def test_misspelled_heading_is_asked_for_again(self):
         read = self.read("Nom;Prénom;Classe\nRoux;Jean Pierre;5A", "Nmo", "Prénom")
         self.assertEqual((read.entries[0].users, len(read.name_columns)), ([], 3))
+
+
+PUPILS = {
+    "ana": "Ana María Luna Ortega", "extra": "Ana María", "lucia": "Lucía Ibáñez Roldán", "juan": "Juan Pérez",
+    "rosa": "Rosa Ortega Gil", "a24001": "Hugo Sanz Mora", "a24002": "Hugo Sanz Mora (2B)",
+}  # fmt: skip
+
+
+class SpanishTests(SynchronousTestCase):
+    def added(self, text):
+        read = read_class_list(text, NameIndex.of(PUPILS), adding=True, today="2027-01-05")
+        self.assertEqual(
+            (read.name_columns, [g for g in read.groups if g.choice is Choice.ASK]), ([], []), text
+        )
+        return [user for each in read.entries for user in each.users]
+
+    def test_name_in_any_of_the_usual_columns(self):
+        for text in (
+            "Primer apellido;Segundo apellido;Nombre\nLuna;Ortega;Ana María",
+            "Apellido Materno;Apellido Paterno;Nombre(s)\nOrtega;Luna;Ana María",
+            "APELLIDO1;APELLIDO2;NOMBRE1;NOMBRE2\nLUNA;ORTEGA;ANA;MARIA",
+            "Nombre;Apellido(s);Dirección de correo\nAna María;Luna Ortega;amlo@example.org",
+            "N°;Apellidos y nombres;Sección\n1;LUNA ORTEGA ANA MARIA;B",
+            "Alumno;Curso\nLuna Ortega, Ana María;1º ESO",
+            "No.;Nombre del alumno;CURP\n1;LUNA ORTEGA ANA MARIA;X1",
+            "Nombre y apellidos;Madre/Padre/Tutor\nAna María Luna Ortega;Rosa Ortega Gil",
+            (
+                "Alumno/a;Nº Id. Escolar;Primer apellido;Segundo apellido;Nombre;Primer apellido Primer tutor\n"
+                "Luna Ortega, Ana María;1234567;Luna;Ortega;Ana María;Ortega"
+            ),
+        ):
+            self.assertEqual(self.added(text), ["ana"], text)
+            self.assertEqual(self.added(re.sub("(?i)luna", "Sol", text)), [], text)
+        self.assertEqual(
+            self.added("Apellido y Nombre;Legajo\nPérez Juan;7\nSanz Mora Hugo;a24002"), ["juan", "a24002"]
+        )
+
+    def test_leavers_and_guardians_are_left_out_without_a_question(self):
+        for heading, stays, others in (
+            ("Estado", "Alta", "Baja/Retirada/Trasladado/Dado de baja/Baja temporal/Preinscrita/Egresado"),
+            ("Estado Matrícula", "", "Anulada/Trasladada"),
+            ("Situación", "Matriculado/a", "Baja por traslado/Lista de espera"),
+            ("Estatus", "INSCRITO", "BAJA DEFINITIVA"),
+            ("Matrícula", "Activa", "Anulada"),
+            ("Observaciones", "", "Baja"),
+            ("Activo", "Sí", "No"),
+            ("Baja", "", "Sí"),
+            ("Fecha Retiro", "1900-01-01", "2026-11-30"),
+            ("Fecha de baja", "-", "15.11.2026"),
+            ("Rol", "Alumna", "Madre/Padre/Tutora legal/Apoderado/Acudiente/Abuela/Madre de Ana/Tutor"),
+            ("Tipo", "Estudiante", "Padre de familia/Familiar/Representante legal"),
+            ("Parentesco", "", "Madre/Tío"),
+        ):
+            for other in others.split("/"):
+                text = f"Nombre;{heading}\nJuan Pérez;{stays}\nRosa Ortega Gil;{other}"
+                self.assertEqual(self.added(text), ["juan"], text)
+
+    def test_state_beside_a_status_is_none(self):
+        self.assertEqual(self.added("Alumno;Estado;Estatus\nJuan Pérez;Baja California;Activo"), ["juan"])

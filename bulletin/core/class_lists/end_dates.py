@@ -3,12 +3,17 @@
 import re
 from typing import Final
 
+_NO_DATE: Final = re.compile(r"[-\u2013\u2014]+$|1900\D0?1\D0?1\b|0?1\D0?1\D1900\b")
+"""What exports have for an enrolment without an end: a dash, or the first day of 1900."""
+
 _LOCAL_DATE: Final = re.compile(r"(\d\d?)[/.-](\d\d?)[/.-](\d{2,4})")
 _YEAR_FIRST_DATE: Final = re.compile(r"(\d{4})[/.-](\d\d?)[/.-](\d\d?)|(\d{4})(\d\d)(\d\d)\b")
 
 
 def has_passed(date: str, today: str) -> bool | None:
     """Return whether a date is before an ISO date, or None if that is unclear."""
+    if _NO_DATE.match(date):
+        return False
     verdicts = {each < today for each in _iso_dates(date)}
     return verdicts.pop() if len(verdicts) == 1 else None
 

@@ -47,6 +47,7 @@ NO_LINE: Final = 0
 """The line of a `numbered_header`."""
 
 STATUS_HINT: Final = any_language(lambda each: each.hints.status)
+STATUS_OR_OTHER: Final = any_language(lambda each: each.headings.status_or_other)
 _SURNAME_FIRST: Final = any_language(lambda each: each.headings.surname_first)
 _HEADINGS: Final = {
     Column.NAME: [any_language(lambda each: each.headings.name) + f"|{_SURNAME_FIRST}"],
@@ -74,7 +75,7 @@ _HEADINGS: Final = {
     Column.ROLE_ID: ["roleid"],
     Column.ROLE_TYPE: [r"type\d+"],
     Column.END: [any_language(lambda each: each.headings.end)],
-    Column.STATUS: [any_language(lambda each: each.headings.status)],
+    Column.STATUS: [any_language(lambda each: each.headings.status) + f"|{STATUS_OR_OTHER}"],
     Column.IS_ACTIVE: [any_language(lambda each: each.headings.is_active)],
     Column.IS_SUSPENDED: [any_language(lambda each: each.headings.is_suspended)],
     Column.IS_DELETED: ["deleted"],

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import islice
 from typing import Final, NamedTuple
 
-from bulletin.core.class_lists.headings import FLAGS, Column, Header
+from bulletin.core.class_lists.headings import FLAGS, STATUS_OR_OTHER, Column, Header
 from bulletin.core.class_lists.languages import any_language
 from bulletin.core.class_lists.rows import (
     Row,
@@ -39,6 +39,7 @@ COLUMNS_MAX: Final = 1000
 _STATUS_WORDS_MAX: Final = 50
 """A column with more different cells is not guessed to be a status."""
 
+_DIGIT: Final = re.compile(r"\d")
 _CLASS_HEADING: Final = re.compile(any_language(lambda each: each.hints.classes))
 
 
@@ -130,6 +131,7 @@ class Table:
         self.rows: Final = [row for row in rows if row.line > header.row.line and row.cells != repeated]
         self._statuses: Final = statuses or {}
         self._verdicts: Final[dict[tuple[int, str], Verdict]] = {}
+        self._drop_belied_headings()
         stated = sorted(set(header.find(Column.STATUS, *FLAGS)))
         guessed = [] if Column.STATUS in header.named else self._guess_statuses(is_wary=is_wary)
         others = (each for index, each in enumerate(header.keywords) if index not in stated)
@@ -137,6 +139,28 @@ class Table:
             header.find(Column.SPACE, Column.SECTION) or any(map(_CLASS_HEADING.search, others))
         )
         self.status_columns: Final = [self._status_column(i, is_guess=i in guessed) for i in stated + guessed]
+
+    def _drop_belied_headings(self) -> None:
+        """Treat a heading with two meanings as unknown, if its cells don't fit the usual one.
+
+        "Matrícula" is a student's number, or else "anulada". "Estado" is a status, or else Jalisco.
+        """
+        header = self.header
+        statuses = header.find(Column.STATUS)
+
+        def words(index: int) -> Counter[str]:
+            cells = (row.cell(index) for row in self.rows)
+            return Counter(keyword(cell) for cell in cells if cell and not _DIGIT.search(cell))
+
+        for index, kind in list(header.kinds.items()):
+            if kind is Column.STUDENT_NUMBER:
+                is_belied = is_likely_status("", words(index))
+            elif len(statuses) > 1 and re.fullmatch(STATUS_OR_OTHER, header.keywords[index]):
+                is_belied = all(meaning(word) is Status.UNKNOWN for word in words(index))
+            else:
+                continue
+            if is_belied:
+                del header.kinds[index]
 
     def _status_column(self, index: int, *, is_guess: bool) -> StatusColumn:
         if words := FLAG_WORDS.get(self.header.kinds.get(index)):

@@ -9,7 +9,7 @@ class Headings(NamedTuple):
     :param name: a whole name, or a first name.
     :param surname_first: a whole name that begins with the surname, perhaps without a comma.
     :param user: the plain word for a user name, which takes precedence over those in ``login``.
-    :param status_or_other: a status only if some cell is a known one.
+    :param status_or_other: a status, unless the table has another and no cell here is a known one.
     :param free_text: never guessed to be a status.
     :param remarks: holds no name, but may say who has left.
     :param descriptive: only describes a person, and so is allowed even in a list of people to erase.

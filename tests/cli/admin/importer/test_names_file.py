@@ -35,6 +35,14 @@ class NamesFileTests(ImportCase):
                 pairs = read_names_file(self.write("names.csv", header + row)).pairs
                 self.assertEqual(pairs, [("Ana Souza", new)])
 
+    def test_spanish_headings(self):
+        for text in (
+            "Nombre anterior;Nombre nuevo\nAna Luna;ana",
+            "Nombre en WhatsApp;Teléfono;Usuario\nAna Luna;600123456;ana",
+            "Nuevo;Antiguo\nana;Ana Luna",
+        ):
+            self.assertEqual(read_names_file(self.write("names.csv", text)).pairs, [("Ana Luna", "ana")])
+
     def test_pair_that_resembles_a_header_is_kept(self):
         for pair in (("Aluno", "aluno"), ("Dora", "aluna"), ("Aluno 1", "aluno1")):
             self.assertEqual(read_names_file(self.write("names.csv", ";".join(pair))).pairs, [pair])
