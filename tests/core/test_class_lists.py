@@ -297,6 +297,15 @@ class UnknownLanguageTests(SynchronousTestCase):
         ):
             self.assertEqual(self.added(text), ["marie", "lea"], text)
 
+    def test_short_table_suggests_only_the_columns_of_the_name(self):
+        for text in (
+            "Nom, Prénom, Statut\nDupont, Marie, Inscrite\nPetit, Léa, Radiée",
+            "Nom, Prénom, Sortie\nDupont, Marie, 1/1/1900\nPetit, Léa, 2/3/2026",
+            "Nom;Prénom;Sexe;Profil\nNoir;Zoé;F;Student\nDupont;Marie;F;Mère\nRoux;Jean;M;Père",
+        ):
+            likely = [each.heading for each in self.read(text).name_columns if each.is_likely]
+            self.assertEqual(likely, ["Nom", "Prénom"], text)
+
     def test_misspelled_heading_is_asked_for_again(self):
         read = self.read("Nom;Prénom;Classe\nRoux;Jean Pierre;5A", "Nmo", "Prénom")
         self.assertEqual((read.entries[0].users, len(read.name_columns)), ([], 3))

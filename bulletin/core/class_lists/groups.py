@@ -32,7 +32,8 @@ GROUPS_MAX: Final = 50
 OTHERS: Final = "..."
 """The value of the group that holds the cells that hardly repeat, such as dates or remarks."""
 
-_DATA: Final = re.compile(r"@|\d\W?\d\W?\d")
+_DATA: Final = re.compile(r"@|^(?!.*[^\W\d]{4}).*\d\W?\d\W?\d")
+"""An address, a date or a long number, but not a remark that has one."""
 
 
 class Choice(Enum):
@@ -159,7 +160,7 @@ def _without_individuals(cells: Sequence[str], is_name: Callable[[str], object])
         counts
     )
     personal = filter(_DATA.search, counts) if are_words else counts
-    rare = {cell for cell in personal if counts[cell] <= max(2, len(cells) // FEW_GROUPS)}
+    rare = {cell for cell in personal if counts[cell] <= max(1, len(cells) // FEW_GROUPS)}
     return [OTHERS if cell in rare else cell for cell in cells]
 
 

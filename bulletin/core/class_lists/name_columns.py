@@ -32,7 +32,7 @@ _FAMILY_MAX: Final = 4
 """So many rows may all have one surname."""
 
 _REMARKS: Final = re.compile(any_language(lambda each: each.headings.remarks))
-_NO_NAME: Final = re.compile(r"[\d@]")
+_NO_NAME: Final = re.compile(r"[\d@]|^[A-Za-z]$")
 
 
 class NameColumn(NamedTuple):
@@ -119,10 +119,13 @@ class NameColumns:
         repeats = len(cells) <= FEW_GROUPS and cells.total() > max(_FAMILY_MAX, 2 * len(cells) - 1)
         return not repeats or self._mostly(cells, self._people.with_words)
 
-    def question(self, unknown: Iterable[int]) -> list[NameColumn]:
+    def question(self, unknown: Sequence[int]) -> list[NameColumn]:
         """Return the columns among which the user chooses."""
         header = self._table.header
         likely = {*unknown, *header.find(Column.NAME, Column.SURNAME)}
+        if len(self._table.rows) > 1 and any(map(self.holds_known_names, likely)):
+            # These people have accounts, so the columns of their names share words with those.
+            likely = {i for i in likely if any(map(self._people.with_words, islice(self._cells(i), _SAMPLE)))}
         examples = {index: next(iter(self._cells(index)), "") for index in range(len(header.keywords))}
         return [NameColumn(self._table.heading(i), each, i in likely) for i, each in examples.items() if each]
 

@@ -206,6 +206,8 @@ class _Reader:
         lines = self._lines
         if len(lines) > ENTRIES_MAX + TITLE_ROWS_MAX:
             raise ListTooLong
+        if self._header and self._is_row_of_pupil(self._header):
+            self._header = None
         if self._named and lines:
             header = self._header or self._unknown_header() or self._numbered_header()
             return self._table(Table(header, lines))
@@ -222,6 +224,11 @@ class _Reader:
                 break
         return self._without_known_header()
 
+    def _is_row_of_pupil(self, header: Header) -> bool:
+        """Return whether a header's only known word is a role, such as "Student", below an unknown header."""
+        is_role = header.kinds and all(role_of(header.keywords[index]) for index in header.kinds)
+        return bool(is_role and (above := self._unknown_header()) and above.row.line < header.row.line)
+
     def _unknown_header(self) -> Header | None:
         is_narrow = all(len(line.cells) <= COLUMNS_MAX for line in self._lines)
         return unknown_header(self._lines, self._people, self._names_account) if is_narrow else None
@@ -235,8 +242,7 @@ class _Reader:
         """Read rows that hold only names. If other cells may say who is meant, ask for the name's columns."""
         header = self._unknown_header()
         lines = [line for line in self._lines if not header or line.line > header.row.line]
-        is_typed = all(line.text.count(",") == line.text.count(", ") == len(line.cells) - 1 for line in lines)
-        if header and not is_typed:
+        if header:
             has_codes = any(CODE_OR_ADDRESS.search(cell) for line in lines for cell in line.cells)
             if has_codes or _has_gaps(lines) or len(header.keywords) > _NAME_CELLS_MAX:
                 return self._ask(header, lines)
@@ -244,6 +250,9 @@ class _Reader:
         if self._is_list(rows):
             return self._list(rows)
         entries = [self._unlabelled(row, is_alone=len(rows) == 1) for row in rows]
+        is_typed = all(
+            line.text.count(",") == line.text.count(", ") == len(line.cells) - 1 < 2 for line in lines
+        )
         is_unread = not is_typed and len(rows) > 1 and not any(entry.users for entry in entries)
         if is_unread or _has_gaps(lines):
             return self._ask(header or self._numbered_header(), lines)
