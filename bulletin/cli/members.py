@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
-from typing import Final
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -40,6 +40,13 @@ KEEP_WEBHOOKS: Final = Option(
 )
 
 
+class Listed(NamedTuple):
+    """The people of a list, and the user names of those whom it calls teachers or assistants."""
+
+    people: list[Person]
+    staff: set[str]
+
+
 def read_list_from_stdin(show: Printer) -> str:
     """Return the class list on standard input, however a spreadsheet has saved it."""
     from bulletin.cli.lists.files import read_list_file  # noqa: PLC0415 - most commands need no zipfile
@@ -50,8 +57,15 @@ def read_list_from_stdin(show: Printer) -> str:
 
 
 async def resolve_people(
-    host: CommandContext, words: Sequence[str], *, removes: bool = False, choice: TableChoice | None = None
+    host: CommandContext, words: Sequence[str], *, removes: bool = False
 ) -> list[Person]:
+    """Like `resolve_list`, for a command that has no options for tables."""
+    return (await resolve_list(host, words, removes=removes)).people
+
+
+async def resolve_list(
+    host: CommandContext, words: Sequence[str], *, removes: bool = False, choice: TableChoice | None = None
+) -> Listed:
     """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
     :param removes: whether these people will lose access, so that a table may list those who have left.
@@ -87,7 +101,8 @@ async def resolve_people(
         raise await _list_error(board, problems)
     users = dict.fromkeys(entry.users[0] for entry in entries)
     people |= await board.people_named(*(user for user in users if user not in people))
-    return [people[user] for user in users if user in people]
+    staff = {entry.users[0] for entry in entries if entry.role}
+    return Listed([people[user] for user in users if user in people], staff)
 
 
 def _name_columns_error(columns: Sequence[ClassListColumn], *, has_option: bool) -> UserError:
@@ -219,13 +234,13 @@ async def set_roles(
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
-    people = await resolve_people(host, words, removes=role is None, choice=choice)
-    if not people:
+    listed = await resolve_list(host, words, removes=role is None, choice=choice)
+    if not listed.people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
-    users = await users_to_change(host, channel, role, words, people)
+    users = await users_to_change(host, channel, role, words, listed)
     await _warn_of_last_teacher(host, channel, role, users)
     # `users_to_change` can't see a private channel's roles from outside, so the board must also keep them.
-    only_higher, left_out = _demotes_nobody(role, words, people), []
+    only_higher, left_out = _demotes_nobody(role, words, listed.people), []
     # The user's own change comes last, because it may end their permission for the others.
     for user in sorted(users, key=lambda user: user == board.user):
         try:
@@ -282,19 +297,42 @@ def _demotes_nobody(role: Value, words: Sequence[str], people: Sequence[Person])
 
 
 async def users_to_change(
-    host: CommandContext, channel: str, role: Value, words: Sequence[str], people: Sequence[Person]
+    host: CommandContext, channel: str, role: Value, words: Sequence[str], listed: Listed
 ) -> list[str]:
-    """Return which of the people in ``words`` need the change, and print who keeps a higher role."""
-    users = [each.name for each in people]
-    if role is not None:
-        check_members(people)
-    if not _demotes_nobody(role, words, people):
+    """Return which of the people in ``words`` need the change, and print what the list doesn't show."""
+    users = [each.name for each in listed.people]
+    if role is None:
+        return users
+    check_members(listed.people)
+    if not _demotes_nobody(role, words, listed.people):
         return users
     roles = await _visible_roles(host.board, channel)
+    changing = [user for user in users if rank_of(roles.get(user)) < rank_of(role)]
+    removed = await _removed_earlier(host.board, channel) if changing else ()
+    for message, names in (
+        (
+            N_("These people were removed earlier, and will return: {names}"),
+            [user for user in changing if user in removed and user not in roles],
+        ),
+        (
+            N_(
+                "The list calls these people teachers or assistants, but they become ordinary members: {names}. "
+                "You can change their roles afterwards."
+            ),
+            [user for user in changing if user in listed.staff and role == MEMBER],
+        ),
+    ):
+        if names:
+            host.show.notice(message, names=name_list(names, len(names)))
     if higher := [user for user in users if rank_of(roles.get(user)) > rank_of(role)]:
         message = N_("These keep their higher role: {users}. To demote somebody, give only that name.")
         host.show.notice(message, users=name_list(higher, len(higher)))
-    return [user for user in users if rank_of(roles.get(user)) < rank_of(role)]
+    return changing
+
+
+async def _removed_earlier(board: Board, channel: str) -> set[str]:
+    """Return who was removed from a space. Other channels don't remember that."""
+    return set((await board.space_members(channel)).removed) if await board.spaces([channel]) else set()
 
 
 async def _warn_of_last_teacher(

@@ -99,7 +99,7 @@ class LargeBoardTests(BrowserCase):
         self.wait_for("#new-message .chips li", ["Pedro Alves"])
         for part in "unknown", "inactive", "columns-read":
             ana.find(f"#new-message .report .{part}")
-        self.wait_for("#new-message .row-groups label:not(:has(:checked))", ["Férias (1)"])
+        self.wait_for("#new-message .row-groups label:not(:has(:checked)) bdi", ["Férias"])
         ana.find("#recipients").send_keys("u299", Keys.ENTER)
         self.wait_for("#new-message .chips li", ["Pedro Alves", "u299"])
         self.check_screen(ana, "large-board-picker")

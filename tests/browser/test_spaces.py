@@ -192,6 +192,15 @@ class TermTests(BrowserCase):
         roster = self.write("marta", "space_members", space="9B")
         self.assertCountEqual(roster["members"], ["bia", "rui", "duda", "vera"])
 
+        self.write("marta", "set_roles", space="9B", remove=["bia"])
+        self.register("paco")
+        teacher.wait_until_gone("#space-members .rows [data-user=bia]")
+        teacher.paste(field, "Usuario;Rol\nbia;Alumna\npaco;Profesor\nmarta;Profesora")
+        wait_for_texts(teacher, chips, ["bia", "paco"])
+        wait_for_text(teacher, "#space-members .report .returning", "bia")
+        wait_for_text(teacher, "#space-members .report .staff", "paco")
+        self.check_screen(teacher, "picker-notes")
+
     def test_teacher_answers_two_questions_about_a_table_in_an_unknown_language(self):
         teacher, chips = self.teacher, "#space-members .chips li"
         self.write("root", "set", setting="politica", value="contas")

@@ -82,6 +82,16 @@ class SpaceTests(SpaceCase):
         self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "moderator"})
         self.assertEqual(self.values("papel", "ana", "channel geral"), [{"ana": "dono", "bia": "moderador"}])
 
+    def test_class_list_names_who_returns_and_which_teachers_become_ordinary_members(self):
+        table = "Usuario;Rol\nana;Profesora\nbia;Alumna\ncaio;Profesor"
+        self.run_as("ana", "space member 7A bia")
+        self.run_as("ana", "space remove 7A bia")
+        for line in "space member 7A --dry-run", "channel 7A member":
+            self.run_as("ana", line, table)
+            named = [re.findall(r"\b(?:ana|bia|caio)\b", each) for each in self.screen.stderr_lines]
+            self.assertEqual(list(filter(None, named)), [["bia"], ["caio"], ["ana"]])
+        self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "member", "caio": "member"})
+
     def test_typed_names_still_demote(self):
         self.set_stdin("\ufeffbia\r\n,\r\n")
         for words, role in ("-", "member"), ("bia", "member"), ("bia caio", "moderator"):

@@ -8,12 +8,13 @@ from bulletin.cli.guests import link_fields, say_what_link_opens
 from bulletin.cli.last_teacher import warn_before_leaving_staff, warn_before_revocation
 from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.members import (
+    Listed,
     check_nobody_left_out,
     lost_webhooks,
     read_list_from_stdin,
     report_revoked,
     reporting_demoted_bots,
-    resolve_people,
+    resolve_list,
     users_to_change,
 )
 from bulletin.cli.moderation import disclose_receipts
@@ -25,7 +26,6 @@ from bulletin.client.space_names import fetch_space_names
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, ROLE
 from bulletin.core.errors import N_
 from bulletin.core.operations.english import VALUES
-from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.space_replies import SpaceList
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
@@ -102,13 +102,11 @@ async def _people(
     removes: bool,
     only: Mapping[str, set[str]] | None = None,
     columns: Sequence[str] | None = None,
-) -> list[Person]:
-    people = await resolve_people(
-        client, words, removes=removes, choice=TableChoice(only or {}, columns or ())
-    )
-    if not people:
+) -> Listed:
+    listed = await resolve_list(client, words, removes=removes, choice=TableChoice(only or {}, columns or ()))
+    if not listed.people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
-    return people
+    return listed
 
 
 def _show_dry_run(client: CommandRunner, users: Sequence[str], **fields: object) -> None:
@@ -129,8 +127,8 @@ async def set_roles(
     **choice: Any,
 ) -> None:
     board, show, words = client.board, client.show, _with_stdin(client, words)
-    people = await _people(client, words, removes=role is None, **choice)
-    users = await users_to_change(client, space, role, words, people)
+    listed = await _people(client, words, removes=role is None, **choice)
+    users = await users_to_change(client, space, role, words, listed)
     if role in (None, MEMBER):
         await warn_before_leaving_staff(show, board, space, users)
     webhooks = [] if keep_webhooks else await lost_webhooks(board, space, users, role)
@@ -258,7 +256,7 @@ async def rename(client: CommandRunner, space: str, title: str) -> None:
 async def allow_invites(
     client: CommandRunner, words: Sequence[str], *, allowed: bool, dry_run: bool, **choice: Any
 ) -> None:
-    people = await _people(client, _with_stdin(client, words), removes=not allowed, **choice)
+    people, _ = await _people(client, _with_stdin(client, words), removes=not allowed, **choice)
     if not allowed and (await client.board.settings(mine=True))[ADMINISTRATOR]:
         leaving = [each.name for each in people if each.may_invite and not each.is_administrator]
         await warn_before_revocation(client.show, lambda query: client.board.ask(query, SpaceList), leaving)

@@ -380,28 +380,22 @@ class _Reader:
         return Entry(_label(row.names), [])
 
     def _identifiers(self, header: Header, judge: NameColumns, unknown: Sequence[int]) -> _Identifiers:
-        found = _Identifiers(*(header.find(*kinds) for kinds in _IDENTIFIERS))
+        given, surnames, logins, emails, ids = (header.find(*kinds) for kinds in _IDENTIFIERS)
         if not self._named:
             # An address may be the guardian's, which only the name would show.
-            is_unchecked = not found.given and any(map(judge.holds_known_names, unknown))
-            return found._replace(
-                emails=[] if is_unchecked else found.emails,
-                is_surname_first=any(map(header.puts_surname_first, found.given)),
-                is_incomplete=bool(unknown),
+            is_unchecked = not given and any(map(judge.holds_known_names, unknown))
+            is_surname_first = any(map(header.puts_surname_first, given))
+            return _Identifiers(
+                given, surnames, logins, [] if is_unchecked else emails, ids, is_surname_first, bool(unknown)
             )
-        others = {*found.logins, *found.emails, *found.ids}
+        others = {*logins, *emails, *ids}
         kinds = {index: judge.kind(index) for index in header.positions(self._named) if index not in others}
-        names, logins, emails = (
+        names, users, addresses = (
             [index for index in kinds if kinds[index] is kind]
             for kind in (Column.NAME, Column.USER, Column.EMAIL)
         )
         return _Identifiers(
-            names[:1],
-            names[1:],
-            found.logins + logins,
-            found.emails + emails,
-            found.ids,
-            is_surname_first=True,
+            names[:1], names[1:], logins + users, emails + addresses, ids, is_surname_first=True
         )
 
     def _table(self, table: Table) -> Iterator[Entry]:

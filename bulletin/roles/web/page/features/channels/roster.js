@@ -1,7 +1,7 @@
 // @ts-check
 // The members and the muted people of a channel or a space, with the forms that change them.
 
-import { Refused, write } from '../../api/ask.js';
+import { Refused, read, write } from '../../api/ask.js';
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { ROLES_PER_REQUEST_MAX } from '../../basics/limits.js';
 import { dateFormatter, wanted } from '../../basics/locale.js';
@@ -52,12 +52,16 @@ export class Roster {
    */
   constructor(view, prefix = '') {
     const { board, source } = (this.view = view);
-    /** @type {(id: string, needsPassword: boolean, skips: (user: string) => boolean) => PeoplePicker} */
-    const picker = (id, needsPassword, skips) => new PeoplePicker(board, {
-      id: `${prefix}${id}-names`, label: say('person'), needsPassword: () => needsPassword, skips,
+    /** @type {(id: string, needsPassword: boolean, skips: (user: string) => boolean, more?: object) => PeoplePicker} */
+    const picker = (id, needsPassword, skips, more) => new PeoplePicker(board, {
+      id: `${prefix}${id}-names`, label: say('person'), needsPassword: () => needsPassword, skips, ...more,
     });
     // Adding a moderator again would demote them.
-    this.toAdd = picker('members', true, (user) => Object.hasOwn(source.settings.papel ?? {}, user));
+    this.toAdd = picker('members', true, (user) => Object.hasOwn(source.settings.papel ?? {}, user), {
+      enrols: true,
+      fetchRemoved: async () =>
+        (source.settings.espaco ? (await read('space_members', { space: source.settings.espaco })).removed : []),
+    });
     this.toMute = picker('muted', false, (user) => user === board.user);
     this.deletion = deletionOffer(`${prefix}muted-delete`);
     this.deleted = element('p', { id: `${prefix}muted-deleted`, className: 'muted', role: 'status' });

@@ -5,7 +5,7 @@ import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
 import { repair } from '../../model/pasting/repair.js';
-import { readClassList } from '../../state/people-requests.js';
+import { ignoreFailure, readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { orOfferReload } from '../lazy.js';
 import { reason } from '../question.js';
@@ -26,6 +26,8 @@ const PROBLEMS_SHOWN = 50;
  * @property {boolean} [browses] Whether suggestions are always shown, and not only while a name is typed.
  * @property {boolean} [onlyReachable] Whether it suggests only those to whom the user may write privately.
  * @property {() => void} [changed]
+ * @property {boolean} [enrols] Whether the chosen people become ordinary members.
+ * @property {() => Promise<string[]>} [fetchRemoved] Who was removed from where they will be added.
  */
 
 export class PeoplePicker {
@@ -48,6 +50,10 @@ export class PeoplePicker {
    * @type {Partial<Replies.ClassListRead>}
    */
   #table = {};
+  /** @type {Set<string>} Those whom a table calls teachers or assistants. */
+  #staff = new Set();
+  /** @type {Set<string> | null} Fetched when the first person is chosen. */
+  #removed = null;
   #groups = new GroupChooser((before, after) => this.#regroup(before, after));
   #question = element('div');
   #chips = element('ul', { 'aria-label': say('chosen') });
@@ -94,6 +100,7 @@ export class PeoplePicker {
   clear() {
     this.#chosen.clear();
     this.#problems.clear();
+    this.#staff.clear();
     this.#table = {};
     this.#groups.show({});
     this.#question.replaceChildren();
@@ -183,8 +190,9 @@ export class PeoplePicker {
    * @param {string} [completion]
    */
   #add(entries, completion) {
-    for (const { entry, users, partial, status } of entries) {
+    for (const { entry, users, partial, status, role } of entries) {
       const [user = completion, rival] = users;
+      if (role && user && !rival) this.#staff.add(user);
       if (status) this.#problems.set(entry, 'status');
       else if (rival || !user) this.#problems.set(entry, rival ? 'ambiguous' : partial ? 'partial' : 'unknown');
       else if (!this.options.skips(user)) this.#chosen.add(user);
@@ -336,10 +344,19 @@ export class PeoplePicker {
       const properties = { type: 'button', className: 'plain', tabIndex: -1, title: user, 'aria-label': say('remove', { name }), onclick: () => this.remove(user) };
       return element('li', {}, element('button', properties, element('bdi', {}, name), icon(CLOSE)));
     }, (/** @type {HTMLElement} */ chip, /** @type {{key: string}} */ { key }) => chip.classList.toggle('left-out', this.#isLeftOut(key)));
+    this.#loadRemoved().catch(ignoreFailure);
     this.#showReport();
     this.#suggest();
     this.input.parentElement?.scrollTo(0, this.input.parentElement.scrollHeight);
     this.options.changed?.();
+  }
+
+  async #loadRemoved() {
+    if (!this.#chosen.size) this.#removed = null;
+    if (!this.#chosen.size || this.#removed || !this.options.fetchRemoved) return;
+    const removed = (this.#removed = new Set());
+    for (const user of await this.options.fetchRemoved()) removed.add(user);
+    if (this.users().some((user) => removed.has(user))) this.#showReport();
   }
 
   #showReport() {
@@ -352,6 +369,10 @@ export class PeoplePicker {
       return entries.length ? [element('p', { className: kind }, say(kind), ...buttons, ...rest(entries))] : [];
     });
     if (leftOut.length) lines.push(element('p', { className: 'left-out' }, say('leftOut', { names: leftOut.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(leftOut)));
+    for (const [kind, among] of /** @type {const} */ ([['returning', this.#removed], ['staff', this.options.enrols ? this.#staff : null]])) {
+      const names = this.users().filter((user) => among?.has(user)).map(displayName).join(', ');
+      if (names) lines.push(element('p', { className: kind }, say(kind, { names })));
+    }
     const inactive = this.#table.left_out?.filter((row) => !row.groups) ?? [];
     if (inactive.length) {
       const names = inactive.slice(0, PROBLEMS_SHOWN).map((row) => `${row.entry} (${row.status})`).join('; ');

@@ -16,6 +16,8 @@ export const say = sentenceTable({
   leftOut: 'Left out until they set a password: {names}',
   status: 'Unknown status. To add somebody anyway, click the name:',
   inactive: 'Left out because of their status or role: {names}',
+  returning: 'These people were removed earlier, and will return: {names}',
+  staff: 'The list calls these people teachers or assistants, but they become ordinary members: {names}. You can change their roles afterwards.',
   used: 'Columns used: {headings}.',
   guessed: 'Guessed to be a status: {headings}.',
   ignored: 'Columns ignored: {headings}.',
