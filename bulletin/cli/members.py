@@ -241,17 +241,25 @@ async def set_roles(
     await _warn_of_last_teacher(host, channel, role, users)
     # `users_to_change` can't see a private channel's roles from outside, so the board must also keep them.
     only_higher, left_out = _demotes_nobody(role, words, listed.people), []
+    is_harmless = keep_webhooks or only_higher or await _revokes_nothing(board, channel, users, role)
     # The user's own change comes last, because it may end their permission for the others.
     for user in sorted(users, key=lambda user: user == board.user):
+        change = SetSetting(board.user, ROLE, channel, user, role, keep_webhooks, only_higher)
         try:
-            await _set_role(
-                host, SetSetting(board.user, ROLE, channel, user, role, keep_webhooks, only_higher)
-            )
+            await (board.ask(change, Noted) if is_harmless else _set_role(host, change))
         except Refused as refused:
             if refused.refusal.reason is not Reason.UNREACHABLE:
                 raise
             left_out.append(user)
     return check_nobody_left_out(left_out)
+
+
+async def _revokes_nothing(board: Board, channel: str, users: Sequence[str], role: Value) -> bool:
+    """Ask once for a whole list, which usually spares two requests for each person."""
+    try:
+        return not await board.webhooks_revoked_by_removal(channel, *users, role=str(role) if role else None)
+    except Refused:  # Some of the changes may still be permitted.
+        return False
 
 
 async def _set_role(host: CommandContext, change: SetSetting) -> None:

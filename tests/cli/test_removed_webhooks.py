@@ -1,6 +1,7 @@
 """The commands that remove or demote somebody name the webhooks that this revokes."""
 
 from bulletin.core.board.settings import ADMINISTRATOR
+from bulletin.core.operations.removal import PreviewRemoval
 from tests.cli.conversation_case import ConversationTestCase
 
 
@@ -30,6 +31,14 @@ class RemovedWebhookTests(ConversationTestCase):
         self.check("space remove 7A bia --dry-run", named=["notas"], remaining=["notas", "agenda"])
         self.check("space remove 7A bia", named=["notas"], remaining=["agenda"])
         self.check("channel Clube remove Bia", named=["agenda"], remaining=[])
+
+    def test_removal_of_a_list_names_them_and_asks_only_once_if_there_are_none(self):
+        self.run_as("ana", "channel clube member caio")
+        self.check("channel clube remove bia caio", named=["agenda"], remaining=["notas"])
+        self.run_as("ana", "channel clube member bia caio")
+        self.board.seen.clear()
+        self.run_as("ana", "channel clube remove bia caio")
+        self.assertEqual(sum(isinstance(each.request, PreviewRemoval) for each in self.board.seen), 1)
 
     def test_leaving_and_the_option_keep_them(self):
         self.check("channel clube remove bia", user="bia", named=[], remaining=["notas", "agenda"])
