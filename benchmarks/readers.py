@@ -29,6 +29,7 @@ import msgpack
 import zmq
 import zmq.asyncio
 
+from benchmarks.idle import process_tree
 from benchmarks.publish import cpu_seconds
 from tests.equipment.torture.cluster import free_base_port
 
@@ -124,16 +125,11 @@ async def post(base_port: int, rate: float, seconds: float) -> int:
     return number
 
 
-def web_pid(base_port: int) -> int:
+def web_pid(supervisor: int) -> int:
     """Return the pid of the web role."""
-    for path in Path("/proc").glob("[0-9]*/cmdline"):
-        try:
-            words = path.read_bytes().split(b"\0")
-        except OSError:
-            continue
-        if b"bulletin-web" in words and any(word.endswith(f":{base_port + 4}".encode()) for word in words):
-            return int(path.parent.name)
-    raise ProcessLookupError("bulletin-web")
+    return next(
+        pid for pid in process_tree(supervisor) if Path(f"/proc/{pid}/comm").read_text() == "board-web\n"
+    )
 
 
 def rss_kib(pid: int) -> int:
@@ -150,9 +146,9 @@ def set_up(port: int) -> None:
         urllib.request.urlopen(request).close()
 
 
-async def measure(base_port: int, options: argparse.Namespace) -> dict:
+async def measure(supervisor: int, base_port: int, options: argparse.Namespace) -> dict:
     port = base_port + 4
-    first = web_pid(base_port)
+    first = web_pid(supervisor)
     before = rss_kib(first)
     readers = [Reader(port) for _ in range(options.readers)]
     tasks = [asyncio.create_task(reader.run()) for reader in readers]
@@ -197,12 +193,12 @@ def main() -> int:
     twistd = [str(Path(sys.executable).with_name("twistd")), "-n", "--pidfile="]
     with tempfile.TemporaryDirectory(prefix="bulletin-readers-") as folder:
         command = [*twistd, "bulletin-board", f"--base-port={base_port}", f"--data={folder}/data"]
-        board = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        board = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=folder)
         try:
             while "All roles are ready now." not in board.stdout.readline():
                 assert board.poll() is None, "the board did not start"
             set_up(base_port + 4)
-            print(json.dumps(asyncio.run(measure(base_port, options))))
+            print(json.dumps(asyncio.run(measure(board.pid, base_port, options))))
         finally:
             board.terminate()
             board.communicate()
