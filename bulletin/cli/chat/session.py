@@ -200,7 +200,7 @@ class Session:
             SAVE_POSITIONS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.positions.save())
         )
         await self._groups.follow_unread(is_news=False)
-        client.link.on_heads = self._groups.on_heads
+        client.link.on_heads, client.link.on_gap = self._groups.on_heads, self._on_gap
         client.every(LOAD_SETTINGS_INTERVAL_SECONDS, lambda: self.board.start(self._groups.follow_unread()))
         news = [
             f"{show.spaces.label(name)} ({number})"
@@ -211,6 +211,10 @@ class Session:
             show.notice(N_("New messages in: {channels}"), channels=", ".join(news))
         if self.outbox.channel is None:
             await self._offer_channels()
+
+    def _on_gap(self) -> None:
+        self.people.on_gap()
+        self.board.start(self._groups.follow_unread())
 
     async def _offer_channels(self) -> None:
         """Join a channel if the choice is obvious, and otherwise list the channels."""

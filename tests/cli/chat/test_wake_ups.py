@@ -79,6 +79,15 @@ class ClosedBoardTests(WakeUpTestCase):
         self.do("publish", channel="geral", message="oi")
         self.assertEqual(self.texts(), ["oi"])
 
+    def test_new_group_and_new_name_arrive_although_the_board_cannot_list_the_changes(self):
+        self.do("publish", channel="geral", message="um")
+        self.patch(query, "REPLY_BYTES_MAX", 0)
+        self.board.do("set", **self.bia, setting="apelido", value="Beatriz")
+        group = self.board.do("group", **self.bia, members=["ana", "caio"])["channel"]
+        self.do("publish", 1, channel=group, message="oi")
+        self.assertEqual(self.texts(), ["um", "oi"])
+        self.assertEqual(self.session.board.names.display_names["bia"], "Beatriz")
+
     def test_request_that_timed_out_is_repeated(self):
         self.do("publish", channel="geral", message="um")
         self.board.refuses = lambda request: (

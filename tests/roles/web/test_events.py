@@ -2,6 +2,7 @@
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.basics import History
+from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server import dates, retention
 from bulletin.core.server.feed import query
 from bulletin.core.server.reading import queries
@@ -132,6 +133,14 @@ class EventStreamTests(EventsTestCase):
         self.relay()
         ((name, post),) = listener.events[1:]
         self.assertEqual((name, post["seq"], post["message"]), ("changed", 3, "três"))
+
+    def test_post_costs_one_request_however_many_listen(self):
+        crowd = [self.listen() for _ in range(20)]
+        self.board.seen.clear()
+        self.relay(*self.board.write("geral", "três"))
+        self.assertEqual([texts(listener) for listener in crowd], [["três"]] * 20)
+        self.assertEqual([type(seen.request) for seen in self.board.seen].count(ListChanges), 1)
+        self.assertNotIn(History, [type(seen.request) for seen in self.board.seen])
 
     def test_crowd_shares_the_read_of_a_post_with_a_new_reaction(self):
         crowd = [self.listen() for _ in range(20)]
