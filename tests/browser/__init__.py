@@ -9,7 +9,7 @@ The modules ``test_*``, by subject::
     classes         spaces, questions
     people          passwords, authority, bots, flood, sso, shared_computer, blocking, reports, erasure
     unread posts    unread, inbox, attention, devices, push
-    connection      loading, early_reads, refresh, convergence, offline, storage, new_build, proxies
+    connection      loading, early_reads, refresh, convergence, wandering, offline, storage, new_build, proxies
     other pages     cluster_page, laboratory, cross_origin
     no browser      javascript_units, which runs ``unit/`` with Node.js
 

@@ -175,12 +175,12 @@ export class Conversation {
       place: !this.chain && posts.items.length && this.log.place() };
   }
 
-  /** Shows the channel as the reader left it. Its posts have missed events, so they are loaded again. */
+  /** Shows the conversation as the reader left it. Its posts have missed events, so they are loaded again. */
   resume({ posts: { items, atStart, atEnd }, others, lines, isAtLink, line, counts, place: where }) {
     Object.assign(this.posts, { items, atStart, atEnd });
     Object.assign(this, { others, lines, isAtLink, isCopy: true, isOutdated: true });
     this.reading.line = line;
-    this.counts.takeOver(counts);
+    this.counts?.takeOver(counts);
     this.#draw();
     this.log.restore(where);
     return this.#open({ limit: 1 });
