@@ -84,6 +84,32 @@ class BusyWeekTests(BrowserCase):
         ana.find(".post")
         self.expect_lines(ana, 0)
 
+    def test_next_unread_leads_from_home_to_a_thread(self):
+        ana = self.ana("/", PHONE)
+        ana.expect_text("#home-next").to_equal("Next unread thread")
+        ana.wait_until_idle()
+        self.check_screen(ana, "week-home-next")
+        ana.find("#home-next").click()
+        ana.expect(
+            lambda: ana.find("#thread-title").text in {each.text for each in busy_week.OLD_SUBJECTS}
+        ).to_be_true()
+
+    def test_buttons_of_a_tapped_post_leave_its_text_free(self):
+        ana = self.ana(f"/#{busy_week.OTHER_CHANNEL}", PHONE)
+        for number in range(2):
+            last = self.week.say(
+                "gil",
+                f"Line {number} goes all the way to the right edge of a phone.",
+                busy_week.OTHER_CHANNEL,
+            )
+        ana.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": True})
+        for seq in (last, last - 1):
+            post = f"[data-key='post {seq}']"
+            ana.run("arguments[0].focus()", ana.find(post))
+            buttons, text = (ana.find(f"{post} {part}").rect for part in (".actions", ".text"))
+            self.assertLessEqual(buttons["y"] + buttons["height"], text["y"] + 1)
+        self.check_screen(ana, "week-tapped")
+
     def test_every_way_back_restores_the_place(self):
         ana = self.ana()
         self.expect_lines(ana, 9)

@@ -75,6 +75,43 @@ class UnreadTests(BrowserCase):
         ana.find("#text").send_keys(Keys.ESCAPE)
         self.wait_for_unread("#prova", 0)
 
+    def test_mention_is_read_only_when_its_text_was_seen(self):
+        ana, lines = self.ana, "\n".join(f"line {number}" for number in range(10))
+        self.page.write("channel", **self.bia, channel="prova")
+        self.publish("prova", [f"1 @ana look\n{lines}", *range(2, 61)])
+        self.wait_for_unread("#prova", 60)
+        self.go("#prova/50")
+        self.wait_for_view("n50")
+        ana.find("#text").send_keys(Keys.ESCAPE)
+        self.wait_for_unread("#prova", 1)
+        ana.expect(lambda: ana.post_numbers()[0]).to_equal(1)
+        scroll = "scroller.scrollTop += list.querySelector('.post').getBoundingClientRect()[arguments[0]] - arguments[1]"
+        ana.run(scroll, "bottom", ana.find("#scroller").rect["y"] + 30)
+        self.wait_for_frame()
+        ana.expect(lambda: self.unread("#prova")).to_remain(1)
+        ana.find("#newest.up").click()
+        self.wait_for_unread("#prova", 0)
+
+        self.publish("geral", ["1 " + "word " * 700 + "@ana look"])
+        self.go("#geral")
+        ana.find(".unfold")
+        ana.expect(lambda: self.unread("#geral")).to_remain(1)
+        ana.find(".unfold").click()
+        ana.run("list.querySelector('mark').scrollIntoView()")
+        self.wait_for_unread("#geral", 0)
+
+    def test_skipped_posts_can_be_marked_as_unread_again(self):
+        ana = self.ana
+        self.page.write("channel", **self.bia, channel="prova")
+        self.publish("prova", ["1 @ana", *range(2, 61)])
+        self.wait_for_unread("#prova", 60)
+        self.go("#prova/50")
+        self.wait_for_view("n50")
+        ana.find("#text").send_keys(Keys.ESCAPE)
+        self.wait_for_unread("#prova", 1)
+        ana.press_action(ana.find("[data-key='post 58']"), "markUnread")
+        ana.expect(lambda: self.unread("#prova") > 3).to_equal(True)
+
     def test_each_reply_chain_has_its_own_draft(self):
         ana = self.ana
 

@@ -23,13 +23,11 @@ def unread_posts(ask, user, start_of):
             posts += ask("history", channel=name, limit=500)["messages"]
     mentions = {post["id"] for post in ask("mentions", limit=500)["messages"]}
     only_mentions = set(channels.get("arquivados", ())) - set(settings["anuncios"])
-    is_team = settings.get("finalidade") == "equipe"
     for post in posts:
         name, seq, is_mention = post.get("channel", post["user"]), post["seq"], post["id"] in mentions
         if name in only_mentions and not is_mention:
             continue
-        is_listed = (is_team or name in settings["fios"]) and not is_mention
-        roots = [seq, post.get("thread", seq), *([0] if is_listed else [])]
+        roots = [seq, post.get("thread", seq), *([] if is_mention else [0])]
         positions = [
             start_of(name),
             settings["lido"].get(name, 0),

@@ -112,12 +112,12 @@ test('replying while catching up skips nothing', async (t) => {
   assert.deepEqual(counts(), [85, 1]);
 });
 
-test('skipping to the end stops at an unseen mention, unless the user had marked it as unread', async (t) => {
+test('skipping to the end leaves only an unseen mention, unless the user had marked it as unread', async (t) => {
   const { open, counts } = setUp(t, 95, [40]);
   const conversation = await open();
   await conversation.toNewest();
   await conversation.toNewest();
-  assert.deepEqual(counts(), [56, 1]);
+  assert.deepEqual(counts(), [1, 1]);
   conversation.reading.hold();
   await conversation.toNewest();
   assert.deepEqual(counts(), [0, 0]);

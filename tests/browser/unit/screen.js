@@ -12,6 +12,7 @@ export class Screen {
   below = () => Math.max(0, this.keys.length - this.top - ROWS);
   isAtEnd = () => !this.below();
   inView = () => new Set(this.keys.slice(this.top, this.top + ROWS));
+  sightOf = () => ({ beginning: true });
   inUse = this.inView;
   place = () => ({ key: this.keys[this.top], following: this.following });
   restore = ({ key, following }) => (following ? this.toEnd() : this.toPost(key));

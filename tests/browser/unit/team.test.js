@@ -140,7 +140,7 @@ test('the next unread conversation wraps around, and Home follows the last', () 
   }
 });
 
-test('the way leads through each thread for the reader once, and not to a marked one', () => {
+test('the way leads through the threads for the reader in turn, and not to a marked one', () => {
   const { store } = visit([post(9)], { ranges: [5, 6], mentions: [5, 6], roots: [1, 2], marked: [3] });
   const next = new NextUnread(store);
   const roots = [undefined];
@@ -148,7 +148,19 @@ test('the way leads through each thread for the reader once, and not to a marked
     if (roots.at(-1)) next.visit(NAME, roots.at(-1));
     roots.push(next.find([NAME], { name: NAME, root: roots.at(-1) }, 1).root);
   }
-  assert.deepEqual(roots, [undefined, 1, 2, undefined]);
+  assert.deepEqual(roots, [undefined, 1, 2, 1]);
+});
+
+test('channels that stay unread take turns with a half-read thread', () => {
+  const { store } = visit([post(9)], { ranges: [5, 5], mentions: [5], roots: [1] });
+  for (const channel of ['a', 'z']) store.apply({ event: 'post', post: post(1, { channel }), attention: 0 });
+  const next = new NextUnread(store);
+  const way = [next.find(['#a', NAME, '#z'], {}, 1)];
+  while (way.length < 6) {
+    next.visit(way.at(-1).name, way.at(-1).root);
+    way.push(next.find(['#a', NAME, '#z'], way.at(-1), 1));
+  }
+  assert.deepEqual(way.map(({ name, root }) => root ?? name), [1, '#z', '#a', 1, '#z', '#a']);
 });
 
 test('twelve colleagues have twelve colours, and more share them evenly', () => {

@@ -49,12 +49,12 @@ THREAD_LIST: Final = 0
 """The root under which a channel's *list position* is stored, as if it were a position in a thread.
 
 The list position says how far the user has scrolled. It covers all posts but those for the user, which are
-read in their threads, in any order. The channel's own position must wait at the first of those.
+read one by one, in any order. The channel's own position must wait at the first of those.
 """
 
 
-def has_list_position(board: BoardState, channel: str) -> bool:
-    """Return whether a channel's list position and its threads' marks as unread count."""
+def has_thread_marks(board: BoardState, channel: str) -> bool:
+    """Return whether the marks as unread of a channel's threads count."""
     settings = board.settings
     if settings.get(THREADED, channel):
         return True
@@ -86,7 +86,7 @@ def is_read_in_thread(board: BoardState, user: str, post: Post, *, is_for_user: 
     roots = [post.seq, post.thread or post.seq]  # A mention that was seen has a position of its own.
     # A threaded channel's list shows no replies, whereas a team's channel has a line for them.
     is_unlisted = post.reply and settings.get(THREADED, post.stream)
-    if has_list_position(board, post.stream) and not (is_unlisted or is_for_user):
+    if not (is_unlisted or is_for_user):
         roots.append(THREAD_LIST)
     keys = (post_key(post.stream, root) for root in roots)
     return any((thread_value(settings, THREAD_READ, user, key) or 0) >= post.seq for key in keys)

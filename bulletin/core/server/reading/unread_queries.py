@@ -12,7 +12,7 @@ from bulletin.core.board.attention import Viewer
 from bulletin.core.board.handlers.arrivals import arrivals_in, newcomer_backlog, starting_position
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
-from bulletin.core.board.handlers.threads import THREAD_LIST, has_list_position, thread_value, thread_values
+from bulletin.core.board.handlers.threads import THREAD_LIST, has_thread_marks, thread_value, thread_values
 from bulletin.core.board.model import StreamHead, StreamKind, post_key, split_post_key
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.reading.history import PostCounts, UnreadPage, UnreadPosts, as_quote
@@ -208,7 +208,7 @@ def _unread_channels(
             position or (Position(0, 0) if head.position >= joined else None),
             max(settings.posts.purged_seq(head.name), last_imported_seq(settings, head.name)),
             0 if settings.spaces.is_archived(head.name) else newcomer_backlog(settings, head.name),
-            threads.get((head.number, THREAD_LIST), 0) if has_list_position(board, head.name) else 0,
+            threads.get((head.number, THREAD_LIST), 0),
             deleted,
             settings.channels.is_for_announcements(head.name),
         )
@@ -304,7 +304,7 @@ def _marked_threads(board: StateMachine, user: str) -> defaultdict[str, dict[int
     marked: defaultdict[str, dict[int, int]] = defaultdict(dict)
     marks = thread_values(board.settings, MARKED_UNREAD, user)
     for channel, root in sorted(map(split_post_key, marks)):
-        if has_list_position(board, channel):
+        if has_thread_marks(board, channel):
             marked[channel][root] = marks[post_key(channel, root)]
     return marked
 
@@ -348,8 +348,7 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         position, gone = positions.get(name, 0), settings.posts.purged_seq(name)
         read = max(position, gone, last_imported_seq(settings, name))
         seqs = tuple(seq for seq in mentions[name] if seq > read)
-        if has_list_position(board, name):
-            read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
+        read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
         deleted = settings.posts.bulk_deleted(name)
         bounds = (
             tuple(seq for pair in deleted if pair[1] > position for seq in pair) if query.uncounted else ()

@@ -110,6 +110,12 @@ class CountTests(UnreadTestCase):
         self.done("mark_thread", **self.bia, channel="geral", thread=0, seq=2)
         self.assertEqual(self.unread(self.bia), [1, 3])
 
+    def test_list_position_skips_the_posts_after_a_mention_in_a_discussion(self):
+        self.say(self.ana, "@bia")
+        self.fill(3)
+        self.done("mark_thread", **self.bia, channel="geral", thread=0, seq=3)
+        self.assertEqual(self.unread(self.bia), [1, 4])
+
     def test_one_sender_who_fills_the_inbox_hides_no_other(self):
         self.patch(unread_queries, "MESSAGES_MAX", 5)
         for who in (self.ana, *[self.caio] * 8):

@@ -295,12 +295,12 @@ class PositionTests(ThreadCase):
         super().setUp()
         self.change(self.ana, "fios", True, channel=self.channel)
 
-    def test_position_in_the_list_ends_when_the_channel_becomes_a_discussion(self):
+    def test_position_in_the_list_stays_when_the_channel_becomes_a_discussion(self):
         reply = self.say(self.ana, "resposta", reply=self.say(self.dora, "pergunta"))
         self.read(self.bia, 0, reply)
         self.assertEqual(self.unread(self.bia), [])
         self.change(self.ana, "fios", None, channel=self.channel)
-        self.assertEqual(self.unread(self.bia), [(reply, [])])
+        self.assertEqual(self.unread(self.bia), [])
 
     def test_reading_the_list_leaves_the_mentions_unread(self):
         root = self.say(self.dora, "@bia pergunta")
@@ -428,11 +428,11 @@ class TeamChannelTests(ThreadCase):
         state = self.state()
         self.assertEqual((state["count"], state["marked"], state["marked_posts"]), (1, [2], [self.passed]))
 
-    def test_other_boards_ignore_the_list_position_and_marks(self):
+    def test_other_boards_ignore_marks_but_not_the_list_position(self):
         self.change(self.ana, "finalidade", "escola")
         self.read(self.bia, 0, self.passed)
         self.done("mark_thread_unread", **self.bia, channel="geral", seq=self.own)
-        self.assertEqual((self.state()["count"], self.state().get("marked")), (4, None))
+        self.assertEqual((self.state()["count"], self.state().get("marked")), (2, None))
 
     def test_a_mark_of_an_old_level_remembers_only_its_thread(self):
         self.change(self.bia, "lido", 5, which="geral")
@@ -455,11 +455,11 @@ class PushTests(PushCase):
         self.done("channel", **self.ana, channel="duvidas", threads=True)
         self.done("set", **self.ana, setting="avisos", which="duvidas", value="tudo")
         self.post("@ana oi", channel="duvidas")
-        for is_threaded, pushed in ((True, ["@ana oi"]), (False, ["@ana oi", "outra"])):
+        for is_threaded in (True, False):
             self.done("set", **self.ana, channel="duvidas", setting="fios", value=is_threaded)
             seq = self.post("outra", channel="duvidas")
             self.done("mark_thread", **self.ana, channel="duvidas", thread=0, seq=seq)
-            self.assertEqual(self.bodies(), pushed)
+            self.assertEqual(self.bodies(), ["@ana oi"])
 
     def test_reply_is_pushed_to_followers_who_have_not_read_it_in_its_thread(self):
         root = self.post("pergunta")

@@ -256,6 +256,7 @@ export class Chat {
     const { event, post, isNew, missed } = change;
     const { board, conversation } = this;
     for (const part of [conversation, this.threads, this.topic, this.search, this.inbox]) part?.follow(change);
+    if (event === 'edit' && this.left?.name === placeOf(post, this.user)) this.left.posts.changed(post);
     if (isNew && !missed && !post.imported && !document.hidden && conversation?.name === placeOf(post, this.user)) {
       speakPost(post, conversation, board.unread.notifies(change));
     }
@@ -397,8 +398,15 @@ export class Chat {
 
   #findUnread(step) {
     const { name, chain } = this.conversation ?? {};
-    if (chain?.first) this.nextUnread.visit(name, chain.first);
+    if (name) this.nextUnread.visit(name, chain?.first);
     return this.nextUnread.find(this.sidebar.names(), { name, root: chain?.first }, step);
+  }
+
+  /** Returns the place to which a button "Next unread" leads, with its label, or null. */
+  #offeredUnread() {
+    const { name, root } = this.#findUnread(1);
+    if (!root && (!isTeam() || name === HOME)) return null;
+    return { name, root, label: sayOfCatchUp(root ? 'nextThread' : 'nextUnread', { name: this.board.shown(name) }) };
   }
 
   /** A step from a thread replaces its entry in the history, so that Back leads to where the reader began. */
@@ -570,8 +578,8 @@ export class Chat {
       ? items.length && board.unread.firstForUser(name, chain.first) === Infinity
       : isTeam() && !below && (isThreaded || this.catchingUpIn === name);
     const hasQueueButton = chain && !find('thread-next').hidden; // the staff's way to the next question
-    const next = isNearEnd && hasCaughtUp && !hasQueueButton ? this.#findUnread(1) : null;
-    this.next = next?.root || (isTeam() && next?.name !== HOME) ? next : null;
+    const next = isNearEnd && hasCaughtUp && !hasQueueButton ? this.#offeredUnread() : null;
+    this.next = next;
     const button = find('newest');
     button.hidden = isNearEnd && !this.next;
     button.classList.toggle('held', held);
@@ -579,9 +587,7 @@ export class Chat {
     button.classList.toggle('up', skipped);
     const label = held ? sayOfCatchUp('markRead') : skipped ? say('firstUnread')
       : below ? `${say('newPosts')}: ${below}` : say('newest');
-    button.lastElementChild.textContent = this.next
-      ? sayOfCatchUp(next.root ? 'nextThread' : 'nextUnread', { name: board.shown(next.name) })
-      : label;
+    button.lastElementChild.textContent = next?.label ?? label;
   }
 
   /** Brings everything around the posts up to date. */
@@ -624,6 +630,7 @@ export class Chat {
       notice(this.problem || state, Boolean(this.problem));
       find('unreachable').hidden = !offline || !find('composer').hidden || this.home.isOpen;
       this.home.show(offline, this.problem);
+      if (this.home.isOpen) this.home.offer(isTeam() && this.#offeredUnread(), (next) => this.#goToUnread(next));
       if (!conversation) return;
       const { chain, isThreaded } = conversation;
       this.threads.show(chain?.first);

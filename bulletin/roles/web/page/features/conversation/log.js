@@ -44,6 +44,7 @@ import { showUploadState } from './upload-state.js';
 const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
 const LONG = 3000; // characters after which a text is folded
 const AT_END = 40; // pixels that may be left below a reader who is at the end
+const FIRST_LINE = 40; // pixels from the top of a post's text to below its first line
 const EXCERPT = 150; // characters of a post above its answer
 const hour = dateFormatter(wanted, { timeStyle: 'short' });
 const moment = dateFormatter(language, { dateStyle: 'full', timeStyle: 'medium' });
@@ -86,7 +87,9 @@ export class Log {
     }, true);
     // Unfolding a post moves the end away without a scroll event. Following it would skip what was unfolded.
     list.addEventListener('click', ({ target, isTrusted }) => {
-      if (isTrusted && target.closest('.unfold, .folded-post button')) this.following &&= this.isAtEnd();
+      if (!isTrusted || !target.closest('.unfold, .folded-post button')) return;
+      this.following &&= this.isAtEnd();
+      moved();
     });
     addEventListener('beforeprint', () => list.querySelectorAll('.text .unfold').forEach((all) => all.click()));
   }
@@ -231,6 +234,25 @@ export class Log {
     const shown = posts.slice(this.#firstInView(posts), firstBelow);
     if (needsBeginning && shown.length > 1 && this.#top(shown[0]) < -1) shown.shift();
     return new Set(shown.map((child) => child.dataset.key));
+  }
+
+  /**
+   * What the screen shows of a post: the `beginning` of its text, and its `mention` of the reader.
+   * That is undefined if none is drawn. `isShortened`: the text has a button that shows the rest.
+   */
+  sightOf(key) {
+    const post = this.list.querySelector(`:scope > [data-key='${key}']`);
+    const { top, bottom } = this.scroller.getBoundingClientRect();
+    const shows = (node) => {
+      const box = node.getBoundingClientRect();
+      return box.top >= top - 1 && box.top + Math.min(box.height, FIRST_LINE) <= bottom + 1;
+    };
+    const marks = [...post.querySelectorAll('.text mark')];
+    return {
+      beginning: shows(post.querySelector('.text') ?? post),
+      mention: marks.length ? marks.some(shows) : undefined,
+      isShortened: Boolean(post.querySelector('.unfold')),
+    };
   }
 
   #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];

@@ -3,6 +3,8 @@
 
 import { isNavigating } from '../../basics/navigation.js';
 import { session } from '../../basics/storage.js';
+import { namesUser } from '../../model/formatting/mention.js';
+import { LIST } from '../../model/places.js';
 import { place } from '../../model/posts.js';
 import { isInBackground } from '../../widgets/attention.js';
 
@@ -28,6 +30,8 @@ export class Reading {
   wasAway = false;
   /** @type {number | null} The position at which a post was marked as unread. It outlasts a reload. */
   #held = null;
+  /** @type {Map<number, {hasBeginning: boolean, hasName: boolean}>} What was seen of the unread mentions. */
+  #sights = new Map();
 
   /**
    * @param {object} conversation
@@ -114,11 +118,33 @@ export class Reading {
     this.line = this.position;
   }
 
+  /**
+   * Notes what the screen shows of an unread post for the user, and returns whether they have seen its text.
+   * That takes its beginning and their name, which in a long post may be screens apart, or folded away.
+   * @param {Post} post
+   */
+  #hasSeenText(post) {
+    const { beginning, mention, isShortened } = this.log.sightOf(`post ${place(post)}`);
+    const mayHideName = isShortened && (post.todos || namesUser(post, this.board.user));
+    const sight = this.#sights.get(post.seq) ?? { hasBeginning: false, hasName: false };
+    sight.hasBeginning ||= beginning;
+    sight.hasName ||= mention ?? !mayHideName;
+    this.#sights.set(post.seq, sight);
+    return sight.hasBeginning && sight.hasName;
+  }
+
+  /** @param {string | undefined} key Whether this row is an unread mention whose beginning is above the screen, unseen. */
+  #isMissedMention(key) {
+    const seq = Number(key?.match(/^post (\d+)$/)?.[1]);
+    return this.board.unread.mentions(this.name).has(seq) && this.#sights.get(seq)?.hasBeginning === false;
+  }
+
   /** Whether the user has jumped over unread posts, such as by a link. */
   hasSkipped() {
     if (this.isInOrder || !this.posts.items.length) return false;
     const [top] = this.log.inView(this.#isAnnouncements);
     const { posts, board: { user } } = this;
+    if (this.#isMissedMention(top)) return true;
     if (!this.conversation.foldsReplies) return posts.hasNewsAbove(top, this.position ?? Infinity, user);
     const { at } = this.#spanOf(top);
     const below = posts.items.find((/** @type {Post} */ { seq }) => seq >= at) ?? posts.items.at(-1);
@@ -140,17 +166,19 @@ export class Reading {
     if (this.isHeld || isCovered() || !ready || !posts.length) return false;
     // A link can open a channel before its kind is known. That view is replaced before anybody can read it.
     if (!this.isThreaded && this.board.isThreaded(name)) return false;
+    const mentions = unread.mentions(name);
+    const inView = unread.important(name) ? log.inView(this.#isAnnouncements) : new Set();
+    const seen = posts.filter((post) => !post.isCut && inView.has(`post ${place(post)}`)
+      && (!mentions.has(post.seq) || this.#hasSeenText(post)));
     const [isBack, hasSkipped] = [this.wasAway, this.hasSkipped()];
     this.wasAway = false;
     if (isBack && hasSkipped && log.following) return true;
     const [{ foldsReplies }, lastRow] = [this.conversation, log.lastSeen()];
     const last = foldsReplies ? this.#spanOf(lastRow).last : this.posts.numberAt(lastRow, user);
-    const inView = unread.important(name) ? log.inView(this.#isAnnouncements) : new Set();
-    const shown = posts
-      .filter((post) => post.seq <= last && !post.isCut && inView.has(`post ${place(post)}`));
+    const shown = seen.filter((post) => post.seq <= last);
     const mayHaveGaps = posts.some((post) => post.isStandIn);
     if (!hasSkipped && !mayHaveGaps) {
-      const unseen = [...unread.mentions(name)].filter(
+      const unseen = [...mentions].filter(
         ([seq, root]) =>
           !dismissesMentions && !shown.some((post) => post.seq === seq) && (!chain || root === chain.first)
           && !this.#isHidden(seq, root),
@@ -160,6 +188,7 @@ export class Reading {
       if (seq && foldsReplies && !dismissesMentions) {
         unread.seeChannel(name, seq, shown.map((post) => post.seq));
       } else if (seq) unread.see(name, seq, chain?.first, chain ? posts : []);
+      if (!chain && seq + 1 < last) unread.see(name, last, LIST); // the ordinary posts after that mention
     }
     for (const post of isLoading ? [] : shown) {
       const needsPosition = this.#isAnnouncements ? unread.has(post) : unread.mentions(name).has(post.seq);

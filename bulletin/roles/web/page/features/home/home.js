@@ -1,7 +1,7 @@
 // @ts-check
 // Home: one screen with everything that needs the user. Showing a post here marks nothing as read.
 
-import { element, find, icon } from '../../basics/dom.js';
+import { element, find, icon, patch } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
 import { rootOf } from '../../model/places.js';
 import { keyOf } from '../../state/home/live-rows.js';
@@ -33,6 +33,7 @@ export class Home {
   #empty = element('div', { className: 'empty', hidden: true },
     icon(CHECK), element('h2'), element('p', { className: 'muted' }));
   #unfold = element('button', { type: 'button', id: 'home-anonymous', className: 'plain' }, say('anonymous'));
+  #next = element('button', { type: 'button', id: 'home-next', hidden: true });
   /** Screens get projected, so each visit begins with the user's anonymous questions folded. */
   #showsAnonymous = false;
   /** @type {Set<string>} The questions that were resolved during this visit. They stay, for an undo. */
@@ -64,7 +65,8 @@ export class Home {
       event.preventDefault(); // the row's address would add an entry to the history
       part('reports-open').click();
     };
-    this.#node.append(this.#notice, this.reports.node, this.#empty, element('div', { className: 'columns' },
+    this.#node.append(this.#notice, this.#next, this.reports.node, this.#empty);
+    this.#node.append(element('div', { className: 'columns' },
       ...[nodes.slice(0, 2), nodes.slice(2, 6), nodes.slice(6)].map((each) => element('div', {}, ...each))));
     part('home-open').append(element('span', { className: 'hash' }, icon(HOUSE)),
       element('span', { className: 'label' }, say('home')), this.#badge);
@@ -125,6 +127,17 @@ export class Home {
     showCount(this.#badge, this.board.unread.badge().count, 'unread');
     this.#toggleAdminPanel();
     this.#draw();
+  }
+
+  /**
+   * Shows the button "Next unread".
+   * @template {{label: string}} Place
+   * @param {Place | null | false} next
+   * @param {(next: Place) => void} open
+   */
+  offer(next, open) {
+    patch(this.#next, { hidden: !next, textContent: next ? next.label : '' });
+    this.#next.onclick = next ? () => open(next) : null;
   }
 
   #toggleAdminPanel() {

@@ -11,7 +11,7 @@ import { placeKey } from '../../model/places.js';
 export const isUnread = (board, name) => board.unread.count(name) > 0 && !board.isArchivedInSpace(name);
 
 export class NextUnread {
-  /** @type {Map<string, number>} For each thread that was open, the channel's last post at that time. */
+  /** @type {Map<string, number>} For each place that was open, its newest post then. The latest visit is last. */
   #visited = new Map();
 
   /** @param {Store} board */
@@ -20,14 +20,19 @@ export class NextUnread {
   }
 
   /**
-   * Notes that a thread is open. If the reader leaves it half read, only a newer reply leads them back.
-   * @type {(name: string, root: number) => void}
+   * Notes that a place is open. If the reader leaves it half read, it waits until all others had their turn.
+   * @type {(name: string, root?: number) => void}
    */
-  visit = (name, root) =>
-    void this.#visited.set(placeKey(name, root), this.board.channels.get(name.slice(1)) ?? 0);
+  visit = (name, root) => {
+    this.#visited.delete(placeKey(name, root));
+    this.#visited.set(placeKey(name, root), this.#newest(name));
+  };
+
+  #newest = (/** @type {string} */ name) => this.board.unread.posts.get(name)?.newest ?? 0;
 
   /**
-   * Returns a thread with unread posts for the user, or else a conversation with any, or else Home.
+   * Returns a thread with new posts for the user, or else a conversation with any, or else the place that
+   * they left half read the longest ago, or else Home.
    * @param {string[]} listed The sidebar's conversations. Those that it hides come after them.
    * @param {Partial<Place>} current
    * @param {number} step 1 for down, or -1 for up. The search wraps around.
@@ -39,15 +44,21 @@ export class NextUnread {
     if (step < 0) all.reverse();
     const names = [...new Set([...all.slice(Math.max(0, all.indexOf(current))), ...all])]
       .filter((name) => isUnread(board, name));
-    for (const name of names) {
-      for (const [root, seqs] of unread.threadsForUser(name)) {
-        if (Math.max(...seqs) > (this.#visited.get(placeKey(name, root)) ?? 0)) return { name, root };
-      }
-    }
-    const hasNews = (/** @type {string} */ name) => {
-      if (name === current) return Boolean(openRoot) && unread.countOutsideThreads(name) > 0;
-      return !board.foldsReplies(name) || unread.countPosts(name) > 0; // a team's marks are kept for later
-    };
-    return { name: names.find(hasNews) ?? HOME };
+    // A team's marks are kept for later.
+    const hasOwnNews = (/** @type {string} */ name) => unread.countOutsideThreads(name) > 0
+      || (name !== current && !board.foldsReplies(name) && unread.marked(name).length > 0);
+    /** @type {(Place & {newest: number})[]} */
+    const candidates = [
+      ...names.flatMap((name) =>
+        [...unread.threadsForUser(name)].map(([root, seqs]) => ({ name, root, newest: Math.max(...seqs) }))),
+      ...names.filter(hasOwnNews).map((name) => ({ name, newest: this.#newest(name) })),
+    ];
+    const places = new Map(candidates.map((each) => [placeKey(each.name, each.root), each]));
+    places.delete(placeKey(current, openRoot));
+    const [next] = [
+      ...[...places].flatMap(([key, each]) => (each.newest > (this.#visited.get(key) ?? -1) ? each : [])),
+      ...[...this.#visited.keys()].flatMap((key) => places.get(key) ?? []),
+    ];
+    return next ?? { name: HOME };
   }
 }

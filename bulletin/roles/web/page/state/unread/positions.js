@@ -87,7 +87,7 @@ export class Positions {
   /** Merges what other tabs have stored. */
   reload() {
     const stored = this.#stored();
-    const removed = [...this.all.keys()].filter((key) => !stored.has(key) && parsePlace(key).root);
+    const removed = [...this.all.keys()].filter((key) => !stored.has(key) && parsePlace(key).root !== undefined);
     this.#apply(removed.map((key) => [key, undefined]));
     this.#apply([...stored].filter(([key, position]) => outranks(position, this.all.get(key))));
   }

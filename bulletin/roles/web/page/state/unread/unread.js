@@ -303,7 +303,9 @@ export class Unread {
     const inThreads = positions
       .unsaved()
       .filter((each) => each.root && each.name === name && each.seq > read);
-    if (!this.store.isThreaded(name)) positions.remove((key) => inThreads.some((each) => each.key === key));
+    const covering = inThreads.map(({ key }) => key);
+    if (positions.seq(placeKey(name, LIST)) > read) covering.push(placeKey(name, LIST));
+    if (!this.store.isThreaded(name)) positions.remove((key) => covering.includes(key));
     positions.merge([[name, [generation + 1, read, false]]]);
     for (const post of loaded) if (!this.#isOwn(post)) this.#put(post);
     this.store.signal({ event: 'unread', name });
@@ -383,8 +385,7 @@ export class Unread {
    */
   #prune(name) {
     const unread = this.#of(name);
-    unread.others =
-      without(unread.others, 0, this.readTo(name, this.store.readsInThreads(name) ? LIST : undefined));
+    unread.others = without(unread.others, 0, this.readTo(name, LIST));
     for (const [seq, root] of unread.mentions) {
       if (this.#isCovered(name, seq, root)) unread.mentions.delete(seq);
     }
