@@ -19,7 +19,9 @@ from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.operations.replies import Noted
 from bulletin.core.operations.reports import Report
+from bulletin.core.operations.settings import SetSetting
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
@@ -86,7 +88,8 @@ async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
                     N_("This post is anonymous. To mute its author, open the report in the web UI.")
                 )
             channel = found.channel if found.to_moderators else ""
-            await board.set(MUTED, seconds, channel=channel, which=found.accused)
+            mute = SetSetting(board.user, MUTED, channel, found.accused, seconds, only_higher=True)
+            await board.ask(mute, Noted)
             await _confirm_mute(host, found.accused, channel)
             show.record(type="muted", user=found.accused, channel=channel, seconds=seconds)
         case ["download", typed]:

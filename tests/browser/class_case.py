@@ -3,6 +3,7 @@
 from tests.browser.base import BrowserCase
 from tests.browser.page_contents import card
 from tests.browser.stand_ins import UNDECIDED_PERMISSION
+from tests.equipment.torture.forked import run
 
 PHONE, PASSWORD = (390, 664), "segredo1"
 NAMES = {"marta": "Marta Lima", "tiago": "Tiago", "bia": "Beatriz", "jp": "João Pedro Araújo"}
@@ -39,6 +40,10 @@ class ClassCase(BrowserCase):
         return self.page.write(
             operation, **{"user": user, "token": self.tokens[user], "channel": self.channel} | fields
         )
+
+    def appoint(self, user):
+        appointed = run("bulletin-admin", "--data", self.board.folder, "users", user, "admin")
+        self.assertEqual(appointed.returncode, 0, appointed.stderr)
 
     def enter(self, user, size, **options):
         person = self.person(user, size=size, **options)

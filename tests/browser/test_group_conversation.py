@@ -157,6 +157,7 @@ class IncidentTests(ScreenCase):
         ana.find("#mute-delete").click()
         self.check_screen(ana, "mute")
         ana.find("#mute").click()
+        ana.confirm()
         wait_for_text(ana, "#delete-recent-help", "4 posts")
         self.check_screen(ana, "muted")
         ana.find("#admin > header button").click()

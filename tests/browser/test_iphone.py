@@ -136,3 +136,12 @@ class IphoneTests(BrowserCase):
         ana.run("window.isTapTooOld = false")
         ana.confirm()
         ana.expect(lambda: ana.run("return shared")).to_equal([shared, shared])
+
+        ana.run("navigator.share = undefined")  # as without HTTPS
+        ana.run("document.addEventListener('copy', () => (window.copies = 1))")
+        ana.wait_until_gone("#question[open]")
+        address = ana.driver.current_url
+        ana.find(link).click()
+        ana.confirm()
+        ana.wait_until_gone("#question[open]")
+        self.assertEqual((ana.run("return copies"), ana.driver.current_url), (1, address))

@@ -60,6 +60,21 @@ class NothingLostTests(ClassCase):
         marta.menu_entry("#open-bots").click()
         self.page.write("updates", token=self.check_credentials(marta, "#bots", "add_bot"))
 
+    def test_a_draft_in_an_archived_channel_can_be_read_and_discarded(self):
+        bia = self.enter("bia", PHONE, language="es")
+        bia.open("/#geral")
+        bia.find("#conversation:not(.threaded) #text[placeholder*=geral]").send_keys("Até amanhã")
+        bia.expect(lambda: bia.first_visible("#stranded-draft")).to_equal(None)
+        self.act("marta", "set", channel="geral", setting="arquivado", value=True)
+        bia.expect_text("#stranded-draft blockquote").to_equal("Até amanhã")
+        bia.driver.refresh()
+        bia.expect_text("#stranded-draft blockquote").to_equal("Até amanhã")
+        self.check_screen(bia, "stranded-draft")
+        click(bia, "#stranded-draft .danger")
+        bia.wait_until_gone("#stranded-draft")
+        self.act("marta", "set", channel="geral", setting="arquivado")
+        bia.expect_value("#text").to_equal("")
+
     def test_escape_and_any_number_of_backs_keep_a_pasted_list(self):
         for user in ("caio", "duda"):
             self.page.write("login", user=user, password="segredo1")

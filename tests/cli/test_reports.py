@@ -50,6 +50,9 @@ class CommandTests(CommandTestCase):
             self.run_command("reports", "download", id_)
             self.assertEqual(Path("a.txt").read_text(), "abc")
         self.run_command("reports", "mute", id_, "2h")
+        mutes = board.do("settings", token=token)["settings"]["silenciado"]
+        self.run_command("reports", "mute", id_, "1m")
+        self.assertEqual(board.do("settings", token=token)["settings"]["silenciado"], mutes)
         self.assertEqual(board.ask("message", user="bia", dst="ana", message="oi")["erro"], "silenciado")
         self.run_command("reports", "delete", id_)
         self.assertTrue(board.do("history", user="ana")["messages"][0]["deleted"])

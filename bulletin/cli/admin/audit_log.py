@@ -42,7 +42,10 @@ def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
     is_mute = action == settings.MUTED and bool(value)
     is_permanent = is_mute and value > time + BAN_SECONDS / 2
     variant = ".permanent" if is_permanent else f"={value}" if value else ".off"
-    keys = action + variant, action if channel else f"{action}.without_channel", action, "unknown"
+    suffixes = ("",) if channel else (".without_channel", "")
+    keys = *(key + suffix for key in (action + variant, action) for suffix in suffixes), "unknown"
+    if title := entry.get("space_title"):
+        channel = language.translate(AUDIT_SENTENCES["space"], title=title)
     place = AUDIT_SENTENCES["inChannel" if channel else "onBoard"]
     description = language.translate(
         next(AUDIT_SENTENCES[key] for key in keys if key in AUDIT_SENTENCES),

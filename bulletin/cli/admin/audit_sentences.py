@@ -44,6 +44,8 @@ AUDIT_SENTENCES: Final = {
     "silenciado.permanent": N_("{by} muted {whom} {where} permanently"),
     "silenciado.off": N_("{by} unmuted {whom} {where}"),
     "inChannel": N_("in {channel}"),
+    "space": N_("{title} (space)"),
+    "class": N_("{title} (class)"),
     "onBoard": N_("on the whole board"),
     "papel=dono": N_("{by} made {whom} an owner of {channel}"),
     "papel=moderador": N_("{by} made {whom} a moderator of {channel}"),
@@ -109,6 +111,10 @@ AUDIT_SENTENCES: Final = {
     "data_confirmada": N_("{by} confirmed the date"),
     "data_confirmada.off": N_("{by} cleared the last confirmation of the date"),
     "denuncia": N_("{by} handled a report in {channel}"),
+    "denuncia=aceita": N_("{by} closed a report in {channel} by deleting the post"),
+    "denuncia=aceita.without_channel": N_("{by} closed a report by deleting a private message"),
+    "denuncia=descartada": N_("{by} dismissed a report in {channel}"),
+    "denuncia=descartada.without_channel": N_("{by} dismissed a report of a private message"),
     "denuncia.without_channel": N_("{by} handled a report of a private message"),
     "apagar.without_channel": N_("{by} deleted a reported private message by {whom}"),
     "apagar": N_("{by} deleted post {value} by {whom} in {channel}"),
@@ -166,8 +172,9 @@ AUDIT_SENTENCES: Final = {
     "espaco_aberto": N_("{by} changed the attachment quota of names without a password"),
     "espaco_aberto.off": N_("{by} reset the attachment quota of names without a password"),
 }
-"""A key is the wire name of an entry's setting, with an optional suffix. The most specific key wins.
+"""A key is the wire name of an entry's setting, with optional suffixes. The most specific key wins.
 
 ``=VALUE`` is for one value, ``.off`` for a removed setting, ``.permanent`` for a mute without an end, and
 ``.without_channel`` for an entry that names no channel. ``inChannel`` and ``onBoard`` fill in ``{where}``.
+``space`` and ``class`` fill in ``{channel}`` if the entry is about a whole space.
 """

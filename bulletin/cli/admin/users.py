@@ -257,6 +257,7 @@ async def _apply_action(
             await issue_link(admin, LinkKind.RESET, user=name)
             message = N_("Give this link only to {name}. It sets a new password once, and expires in a day.")
             admin.show.notice(message, name=name)
+            admin.show.notice(N_("Once it is used, their bots stop until they get new tokens."))
             return
         case "password":
             await _set_random_password(admin, name)

@@ -153,6 +153,12 @@ class Gate:
     """Unless the policy is open, a name without a password gets no messages, and its inbox is protected."""
     REMOVED_TOKENS_KEPT: Final = 15
     """A removal from the board stores the ids of the user's tokens."""
+    LONGER_MUTES_KEPT: Final = 15
+    """A mute with ``only_higher`` doesn't replace one that ends later."""
+    JOIN_LINKS_INHERITED: Final = 15
+    """The join links of somebody who leaves a space's staff by choice pass to an owner."""
+    AUDIT_NAMES_OUTCOMES: Final = 15
+    """The audit log records how a report ended, and the title of a trashed or deleted space."""
     FIRST_SETUP_TAKES_OVER: Final = 15
     """The first setup demotes its channel's owners and moderators, and can remove the earlier accounts."""
     REMOVAL_REVOKES_WEBHOOKS: Final = 15

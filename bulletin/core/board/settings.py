@@ -544,6 +544,11 @@ ISSUED_LINK: Final = declare("link_emitido", Scope.CHANNEL, Key.OTHER, TRUE,
     personal=[])
 """The id of every join link that the space has had, so that no other space can revive a printed link."""
 
+INHERITED_LINK: Final = declare("link_herdado", Scope.CHANNEL, Key.OTHER, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=26,
+    personal=[])
+"""The id of each join link that has passed to another owner. It never gets an administrator's powers."""
+
 BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
 """Somebody else removed the user from the space, so its links don't admit them."""

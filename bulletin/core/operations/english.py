@@ -115,6 +115,7 @@ VALUES: Final[dict[str, dict[str, str]]] = {
     "finalidade": {"escola": "school", "universidade": "university", "equipe": "team"},
     "pagina_origem": {"escolhida": "chosen", "detectada": "guessed"},
     "papel": {"dono": "owner", "moderador": "moderator", "membro": "member"},
+    "denuncia": {"aceita": "upheld", "descartada": "dismissed"},
     "avisos": {"tudo": "all", "mencoes": "mentions", "nada": "none"},
     "problema": {problem.value: problem.name.lower() for problem in FilterProblem},
     "erro": {word: code.name.lower() for word, code in CODE_BY_WIRE_NAME.items()},

@@ -218,6 +218,7 @@ class Link:
 
     :param creator: the user who issued it; empty if it was issued on a server's machine.
     :param uses: how often somebody has joined a space with it.
+    :param heir: who has this join link if its creator leaves the space by choice; empty if it ends then.
     """
 
     id: Annotated[str, Field("id", validation.name)]
@@ -229,6 +230,7 @@ class Link:
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
     for_teacher: Annotated[bool, _FOR_TEACHER] = False
     guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
+    heir: Annotated[str, Field("heir", validation.name, "")] = ""
 
 
 @value

@@ -123,7 +123,7 @@ def _read_set(fields: Fields) -> "SetSetting":
     elif what == DISPLAY_NAME:
         which = WHICH.read(fields)
     keeps_webhooks = what in (BANNED, ROLE, SPACE) and KEEP_WEBHOOKS.read(fields)
-    only_higher = what in (READ_POSITION, ROLE) and raw is not None and ONLY_HIGHER.read(fields)
+    only_higher = what in (READ_POSITION, ROLE, MUTED) and raw is not None and ONLY_HIGHER.read(fields)
     generation = _GENERATION.read(fields) if what == READ_POSITION else None
     whole_space = what == ARCHIVED and _WHOLE_SPACE.read(fields)
     user = OPTIONAL_USER.read(fields)
@@ -138,7 +138,7 @@ class SetSetting(Write):
     :param channel: the channel that the setting belongs to, or empty.
     :param value: the new value, or None to remove the setting.
     :param keeps_webhooks: whether the users whom the change removes or demotes keep their webhooks.
-    :param only_higher: whether a read position or a role stays if the new one is lower.
+    :param only_higher: whether a read position, a role or a mute stays if the new one is lower.
     :param generation: of a read position. The higher pair of generation and value stays.
     :param whole_space: confirms that archiving a space's first channel is meant for all its channels.
     """

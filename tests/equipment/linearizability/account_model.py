@@ -582,8 +582,13 @@ class Accounts:
 
     def may_claim_name(self, user: str, invite: str) -> bool:
         """Return whether a login with this invitation may give an existing user their first password."""
-        creator = self.get("link_espaco", self.space_of_link(invite), invite)
-        is_restricted = self.get("politica") == "convite" and creator not in (None, *self.administrators)
+        space = self.space_of_link(invite)
+        creator, is_inherited = (
+            self.get("link_espaco", space, invite),
+            self.get("link_herdado", space, invite),
+        )
+        is_limited = creator is not None and (is_inherited or creator not in self.administrators)
+        is_restricted = self.get("politica") == "convite" and is_limited
         return not is_restricted or bool(self.get("senha", user))
 
     def _is_invited(self, invite: str, time: float) -> bool:
@@ -603,6 +608,14 @@ class Accounts:
         for token in revoked:
             del self.values["ficha", user, token]
         self.values["ficha", user, new_token.token] = [new_token.device, time, new_token.expires_at]
+
+    def with_longer_mute(self, change: SettingChange, command: Command) -> SettingChange:
+        """Return the change with the rest of the stored mute, if that is longer and must stay."""
+        keeps = change.only_higher and command.revision >= Gate.LONGER_MUTES_KEPT
+        if not (keeps and change.setting == "silenciado" and isinstance(change.value, int | float)):
+            return change
+        rest = (self.get("silenciado", change.subject, change.which) or 0.0) - command.time
+        return attrs.evolve(change, value=max(change.value, rest))
 
     def set(self, change: SettingChange, time: float) -> None:
         """Apply a change of a setting."""

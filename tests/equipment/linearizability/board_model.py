@@ -911,6 +911,9 @@ class BoardModel:
         if is_position and isinstance(change.value, int) and self._gives_receipts(change):
             change = attrs.evolve(change, value=min(change.value, len(self._posts[change.which])))
         self.accounts.revoke_webhooks_before(requester, change, command.revision)
+        new_roles = {change.which: change.value} if change.setting == "papel" else {}
+        self._spaces.pass_on_links(requester, change.subject, new_roles, command.revision)
+        change = self.accounts.with_longer_mute(change, command)
         self._spaces.set(requester, change, command.time)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)

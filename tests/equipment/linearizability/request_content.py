@@ -132,6 +132,7 @@ def _content_of_setting_request(request: Write) -> RequestContent:
                     "" if names_user else which,
                     value,
                     keeps_webhooks,
+                    only_higher=request.only_higher,
                     whole_space=request.whole_space,
                 ),
             )

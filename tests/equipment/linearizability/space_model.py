@@ -1,6 +1,6 @@
 """The model's own rules for spaces, written from the protocol documentation. It has no bots or size limits."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from itertools import chain, count
 from typing import Any, NamedTuple
 
@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.errors import Code
@@ -144,6 +145,7 @@ class Spaces:
         changed = sum(self.accounts.get("papel", space, user) != role for user, role in roles.items())
         for change in changes:
             self.accounts.revoke_webhooks_before(requester, change, command.revision)
+        self.pass_on_links(requester, space, roles, command.revision)
         for change in changes:
             self.set(requester, change, command.time)
         return Accepted(changed=changed)
@@ -211,6 +213,23 @@ class Spaces:
         if self.accounts.get("espaco", space) != space:
             return Code.NO_SUCH_CHANNEL
         return self._extension_refusal(requester, space, title, time)
+
+    def pass_on_links(
+        self, requester: Requester, space: str, new_roles: Mapping[str, object], revision: int
+    ) -> None:
+        """Before a change of roles, give the links of a requester who leaves the staff to the first fit owner."""
+        accounts, user = self.accounts, requester.user
+        leaves = user in new_roles and new_roles[user] in (None, "membro")
+        if not leaves or revision < Gate.JOIN_LINKS_INHERITED or user in accounts.administrators:
+            return
+        anybody_invites = accounts.get("politica") != "convite" and not accounts.restricts_contact
+        roles = {**accounts.of("papel", space), **new_roles}
+        fit = {name for name in (*roles, user) if anybody_invites or accounts.is_teacher(name)}
+        heirs = sorted(name for name in fit if roles[name] == "dono")
+        for id_, creator in accounts.of("link_espaco", space).items():
+            if creator == user and user in fit and heirs:
+                accounts.values["link_espaco", space, id_] = heirs[0]
+                accounts.values["link_herdado", space, id_] = True
 
     def set(self, requester: Requester, change: SettingChange, time: float) -> None:
         """Apply any change of a setting, with its consequences for spaces."""

@@ -1,7 +1,7 @@
 """The audit log, which records what administrators and moderators do. It is stored as a setting."""
 
 from collections import Counter
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping, Sequence
 from itertools import islice
 from typing import Final
 
@@ -12,19 +12,26 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.setting_values import AuditEntry
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
+    APPROVED,
     ARCHIVED,
     AUDIT_LOG,
     DISPLAY_NAME,
     LINK,
     MAY_INVITE,
     MEMBER,
+    MUTED,
     PINNED,
     PRIVATE,
+    REMOVED,
     ROLE,
+    ROSTER_CHANGED,
+    SPACE_CREATED,
+    SPACE_RESET,
     SPACE_TITLE,
     THREADED,
     TITLE,
     TOPIC,
+    TRASHED,
 )
 from bulletin.core.board.subjects.audit import BY_ADMINISTRATOR, CLOCK_DIGITS, ENROLMENT, STAFFING, Section
 from bulletin.core.board.text.validation import ERASED_NAME
@@ -39,6 +46,11 @@ _BATCH_INTERVAL_SECONDS_MAX: Final = 60
 
 _COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, SPACE_TITLE, THREADED, TITLE, TOPIC})
 """Setting one of these is part of running a course, and counts as enrolment."""
+
+_SPACE_ACTIONS: Final = frozenset({
+    APPROVED, ARCHIVED, LINK, MUTED, REMOVED, ROLE, ROSTER_CHANGED, SPACE_RESET, TRASHED,
+})  # fmt: skip
+"""In a space's first channel, these apply to the whole space."""
 
 
 def audit(
@@ -116,6 +128,24 @@ def audit_batch(settings: BoardSettings, actor: Actor, action: str, whom: str, c
             count += latest.value
             settings.set(AUDIT_LOG, "", key, None)
     audit(settings, actor, action, "", whom, count)
+
+
+def space_titles(settings: BoardSettings, entries: Sequence[AuditEntry]) -> list[str]:
+    """Return the title of the space that each entry is about, or an empty string.
+
+    :param entries: the newest entries, oldest first.
+    """
+    spaces, titles = settings.spaces, []
+    former: dict[str, str] = {}  # A space may be gone, or have taken a deleted channel's name.
+    for entry in reversed(entries):
+        name = entry.channel
+        if entry.action in (TRASHED, REMOVED) and isinstance(entry.value, str):
+            former[name] = entry.value
+        title = former.get(name, spaces.space_label(name) if spaces.is_space(name) else "")
+        titles.append(title if entry.action in _SPACE_ACTIONS else "")
+        if entry.action == SPACE_CREATED:
+            former[name] = ""
+    return titles[::-1]
 
 
 def _logged_name(actor: Actor) -> str:

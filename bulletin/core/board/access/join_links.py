@@ -1,11 +1,23 @@
 """The links that join a space. They are stored with it, and don't count towards the board's limit of links."""
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from bulletin.core.board.access.contact import acts_for_teacher
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.setting_values import StoredJoinLink
-from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, MAY_INVITE, MODERATOR, OWNER
+from bulletin.core.board.settings import (
+    INHERITED_LINK,
+    INVITE,
+    INVITE_ONLY,
+    JOIN_LINK,
+    LINK,
+    MAY_INVITE,
+    MODERATOR,
+    OWNER,
+)
 
 
 class JoinLink(NamedTuple):
@@ -25,6 +37,10 @@ class JoinLink(NamedTuple):
 
     def is_by_administrator(self, settings: BoardSettings) -> bool:
         return not self.creator or settings.users.is_administrator(self.creator)
+
+    def claims_names(self, settings: BoardSettings) -> bool:
+        """Return whether the link gives an existing name its first password on an invite-only board."""
+        return self.is_by_administrator(settings) and not settings.get(INHERITED_LINK, self.space, self.id)
 
     def creates_accounts(self, settings: BoardSettings) -> bool:
         """Return whether somebody without an account can use the link now."""
@@ -56,6 +72,38 @@ def find_join_link(settings: BoardSettings, id_: str, time: float) -> JoinLink |
     if settings.contact_restriction and not acts_for_teacher(settings, link.creator):
         return None  # Only teachers enrol people, also with a link from before the restriction.
     return link if link.expires_at > time else None
+
+
+def _may_invite(settings: BoardSettings, user: str) -> bool:
+    """Return whether a user's join links would work for everybody."""
+    only_teachers_may = settings.policy == INVITE_ONLY or settings.contact_restriction
+    return not settings.bots.owner_of(user) and (settings.users.is_teacher(user) or not only_teachers_may)
+
+
+def heir_of(settings: BoardSettings, link: JoinLink, roles: Mapping[str, object], revision: int) -> str:
+    """Return who has a link after its creator has left by choice, or an empty string if it ends then.
+
+    The creator still knows the key, so a link that admits no newcomers must not begin to.
+    """
+    if link.is_by_administrator(settings):
+        return link.creator
+    if revision < Gate.JOIN_LINKS_INHERITED or not _may_invite(settings, link.creator):
+        return ""
+    owners = (user for user, role in roles.items() if role == OWNER and user != link.creator)
+    return min((user for user in owners if _may_invite(settings, user)), default="")
+
+
+def pass_on_links(settings: BoardSettings, actor: Actor, space: str, changes: Mapping[str, object]) -> None:
+    """Give the actor's links to an heir, if these changes of roles take the actor off the space's staff."""
+    if changes.get(actor.user, OWNER) in (OWNER, MODERATOR):
+        return
+    for link in join_links(settings, space):
+        if link.creator != actor.user:
+            continue
+        heir = heir_of(settings, link, {**settings.roles.roles_in(space), **changes}, actor.revision)
+        if heir not in ("", actor.user):
+            link._replace(creator=heir).store(settings)
+            settings.set(INHERITED_LINK, space, link.id, True)
 
 
 def revoke_join_links_of(settings: BoardSettings, creator: str) -> None:

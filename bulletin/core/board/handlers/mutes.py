@@ -33,7 +33,11 @@ def _may_mute(settings: BoardSettings, actor: Actor, change: SettingChange) -> b
 def _mute(board: BoardState, actor: Actor, change: SettingChange) -> None:
     """Store when a mute ends. A mute in a space's channel applies to the whole space."""
     roster = board.settings.spaces.roster_of(change.subject)
-    apply_change(board, actor, attrs.evolve(with_end_time(actor, change), subject=roster))
+    mute = attrs.evolve(with_end_time(actor, change), subject=roster)
+    stored_end = board.settings.get(MUTED, roster, mute.which) or 0.0
+    shortens = isinstance(mute.value, int | float) and mute.value < stored_end
+    if not (shortens and mute.only_higher and actor.revision >= Gate.LONGER_MUTES_KEPT):
+        apply_change(board, actor, mute)
 
 
 def _expired_mutes(board: BoardState, actor: Actor, change: SettingChange) -> list[str]:

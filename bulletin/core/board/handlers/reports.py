@@ -134,8 +134,10 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     # An accused administrator would learn of the report from the audit log.
     is_secret = any(map(settings.users.is_administrator, report.accused.names))
     if actor.revision >= Gate.CLOSED_REPORTS_AUDITED and not is_secret:
+        outcome = "aceita" if verdict.deletes else "descartada"
+        logged = outcome if actor.revision >= Gate.AUDIT_NAMES_OUTCOMES else True
         # A command has one entry in each section, and the deletion has taken the usual one.
-        audit(settings, actor, REPORT, named_channel(board, report), "", True, section=STAFFING)
+        audit(settings, actor, REPORT, named_channel(board, report), "", logged, section=STAFFING)
     release_held_files(board, [report.post])
     board.note_erasure(actor)
 

@@ -1,6 +1,7 @@
 """The rules of ``set`` for one user's role in a channel."""
 
 from bulletin.core.board.access.blocking import check_promotion
+from bulletin.core.board.access.join_links import pass_on_links
 from bulletin.core.board.access.permissions import is_private, rank_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -64,6 +65,7 @@ def _member_limit(revision: int) -> ListLimit:
 
 def _finish_change(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
     channel, user = change.subject, change.which
+    pass_on_links(board.settings, actor, channel, {user: change.value})
     finish_role_change(board, actor, channel, user, had_role=previous is not None)
     demote_bots(board.settings, actor, channel, user, previous)
     if not change.keeps_webhooks:

@@ -10,6 +10,7 @@ from typing import Any, Final
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_promotion, may_enrol
 from bulletin.core.board.access.contact import approve_if_teacher
+from bulletin.core.board.access.join_links import pass_on_links
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -268,6 +269,7 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     }
     if not change.keeps_webhooks:
         revoke_webhooks(settings, actor, webhooks_lost_with_roles(settings, actor, space, roles))
+    pass_on_links(settings, actor, space, roles)
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
     for user, old_role in previous.items():  # Only now, since the batch may repeat a bot's old role.

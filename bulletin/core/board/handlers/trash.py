@@ -20,6 +20,7 @@ from bulletin.core.board.command_rules import (
     operator_only,
 )
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bot_membership import enforce_in_channel
 from bulletin.core.board.handlers.channel_deletion import (
     begin_deletion,
@@ -66,7 +67,13 @@ def _trash(board: BoardState, actor: Actor, command: Command, scope: TrashScope)
     )
     settings.set(TRASHED, name, "", trashed)
     close_channel(settings, name)
-    audit(settings, actor, TRASHED, name, "", True)
+    _audit_removal(settings, actor, TRASHED, name)
+
+
+def _audit_removal(settings: BoardSettings, actor: Actor, action: str, name: str) -> None:
+    """Log a space with its title, since nothing else will say that it was a space."""
+    has_title = settings.spaces.is_space(name) and actor.revision >= Gate.AUDIT_NAMES_OUTCOMES
+    audit(settings, actor, action, name, "", settings.spaces.space_label(name) if has_title else True)
 
 
 TRASH: Final = CommandRule(
@@ -134,7 +141,7 @@ def _delete(board: BoardState, actor: Actor, command: Command, _payload: None) -
     check_may_leave_trash(settings, actor, settings.trash.covered_by(name))
     if not settings.trash.is_deleting(name):
         begin_deletion(settings, stored_name(actor), name)
-        audit(settings, actor, REMOVED, name, "", True)
+        _audit_removal(settings, actor, REMOVED, name)
 
 
 DELETE_TRASHED: Final[CommandRule[None]] = CommandRule(

@@ -4,12 +4,13 @@ from typing import Final
 
 from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.identities import is_sso_only
-from bulletin.core.board.access.join_links import find_join_link, join_links
+from bulletin.core.board.access.join_links import find_join_link, heir_of, join_links
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
 from bulletin.core.board.access.mailed_links import find_mailed_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.access.quotas import bytes_used
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.setup_choices import earlier_accounts
 from bulletin.core.board.handlers.space_settings import check_space
 from bulletin.core.board.model import StreamKind
@@ -133,6 +134,7 @@ def _space_links(board: StateMachine, request: Request, space: str) -> list[Link
             link.uses,
             link.creates_accounts(settings),
             guests=guest_terms(board, link.id),
+            heir=heir_of(settings, link, settings.roles.roles_in(space), REVISION_OF_LEVEL[board.level]),
         )
         for link in join_links(settings, space)
         if link.expires_at > request.time

@@ -9,6 +9,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.access.anonymity import visible_mutes
+from bulletin.core.board.access.audit_log import space_titles
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
 from bulletin.core.board.access.contact import channel_obstacle, is_approved
 from bulletin.core.board.access.guests import Sight
@@ -60,6 +61,7 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PUSH,
     READ_POSITION,
+    REMOVED,
     ROLE,
     SPACE_TITLE,
     TEACHER_QUOTA,
@@ -67,6 +69,7 @@ from bulletin.core.board.settings import (
     THREADED,
     TITLE,
     TOKEN,
+    TRASHED,
     VALUES_PER_SETTING_MAX,
     AnySetting,
 )
@@ -297,14 +300,17 @@ def _fitting_names(heads: list[StreamHead], bytes_max: int) -> tuple[tuple[str, 
 def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
     if query.audit_log:
         check_administrator(board, request)
-        entries = sorted(board.settings.get_all(AUDIT_LOG).items())[-query.limit :]
-        return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, entry) for _, entry in entries]})
+        entries = [entry for _, entry in sorted(board.settings.get_all(AUDIT_LOG).items())[-query.limit :]]
+        titled = zip(entries, space_titles(board.settings, entries), strict=True)
+        return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, *each) for each in titled]})
     if query.channel:
         return _channel_settings(board, request, query)
     return _user_settings(board, request, query)
 
 
-def _audit_entry(board: StateMachine, request: Request, entry: AuditEntry) -> dict[str, Any]:
+def _audit_entry(
+    board: StateMachine, request: Request, entry: AuditEntry, space_title: str
+) -> dict[str, Any]:
     """Return an entry of the audit log. It has a title only if the user can see that on the channel now.
 
     An earlier title may be from when the channel was private, or from a deleted channel of the same name.
@@ -313,7 +319,10 @@ def _audit_entry(board: StateMachine, request: Request, entry: AuditEntry) -> di
         is_current = entry.value == board.settings.get(TITLE, entry.channel)
         if not (is_current and _may_read(board, request, StreamKind.CHANNEL, entry.channel)):
             entry = entry._replace(value=True)
-    return dict(zip(AUDIT_ENTRY_FIELDS, entry, strict=True))
+    elif entry.action in (TRASHED, REMOVED) and entry.value:
+        entry = entry._replace(value=True)
+    fields = dict(zip(AUDIT_ENTRY_FIELDS, entry, strict=True))
+    return fields | {"space_title": space_title} if space_title else fields
 
 
 def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope, str]) -> dict[str, Any]:

@@ -49,6 +49,23 @@ class AuditLogTests(AccountsTestCase):
 
 
 class TitleTests(SetUpBoardTestCase):
+    def test_entries_about_a_whole_space_have_its_title_even_after_its_deletion(self):
+        def titles():
+            entries = self.done("settings", **self.ana, log=True)["settings"]["registro"]
+            return [(each["ajuste"], each.get("space_title")) for each in entries if each["canal"] == "7A"]
+
+        self.done("create_space", **self.bia, space="7A")
+        self.change(self.bia, "topico", "Avisos", channel="7A")
+        self.change(self.bia, "papel", "dono", channel="7A", which="ana")
+        self.done("trash", **self.bia, channel="7A", whole_space=True)
+        trashed = [("criar_espaco", None), ("topico", None), ("papel", "7A"), ("lixeira", "7A")]
+        self.assertEqual(titles(), trashed)
+        self.done("delete_trashed", **self.ana, channel="7A")
+        self.cluster.run(5)
+        self.done("channel", **self.bia, channel="7A")
+        self.done("trash", **self.bia, channel="7A")
+        self.assertEqual(titles(), [*trashed, ("removido", "7A"), ("lixeira", None)])
+
     def test_title_of_a_private_channel_is_shown_only_to_its_readers(self):
         self.done("channel", **self.bia, channel="p", private=True)
         self.change(self.bia, "titulo", "Surpresa", channel="p")

@@ -291,6 +291,14 @@ class ReportTests(ReportTestCase):
             cursor = {"cursor": page["cursor"]}
         return json.dumps([entry for entry in entries if entry["setting"] == "denuncia"])
 
+    def test_the_audit_log_says_how_a_report_ended(self):
+        for deletes in False, True:
+            self.report()
+            self.close("tutor", delete=deletes)
+        entries = self.by("head", "settings", log=True)["settings"]["registro"]
+        outcomes = [entry["valor"] for entry in entries if entry["ajuste"] == "denuncia"]
+        self.assertEqual(outcomes, ["descartada", "aceita"])
+
     def test_only_the_reporter_exports_a_report(self):
         self.report()
         self.assertEqual([text in self.exported("victim") for text in ("me magoou", TEXT)], [True, False])

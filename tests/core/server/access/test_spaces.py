@@ -209,6 +209,16 @@ class RosterTests(SpaceTestCase):
         self.change(self.caio, "silenciado", None, channel=QUESTIONS, which="dora")
         self.say(self.dora, "oi", CHAT)
 
+    def test_a_mute_with_only_higher_never_shortens_another(self):
+        def mute(seconds, **fields):
+            self.change(self.caio, "silenciado", seconds, channel=CHAT, which="dora", **fields)
+            return self.shown(CHAT)["silenciado"]["dora"]
+
+        day = mute(86_400, only_higher=True)
+        self.assertEqual(mute(60, only_higher=True), day)
+        self.assertGreater(mute(200_000, only_higher=True), day)
+        self.assertLess(mute(60), day)
+
     def test_moderators_cannot_mute_each_other(self):
         self.roles(self.bia, moderators=["eva"])
         self.refused(
@@ -336,6 +346,41 @@ class LinkTests(SpaceTestCase):
             self.assertEqual(self.done("check_link", key=KEY)["which"], SPACE)
             end()
             self.refused("link_invalido", "join_space", **self.eva, key=KEY)
+
+    def heirs(self):
+        return [link.get("heir") for link in self.done("links", **self.ana, space=SPACE)["links"]]
+
+    def test_the_link_of_somebody_who_leaves_passes_to_an_owner(self):
+        self.link(self.bia)
+        self.assertEqual(self.heirs(), [None])
+        self.roles(self.bia, owners=["dora"], remove=["bia"])
+        self.roles(self.dora, owners=["caio"])
+        self.assertEqual(self.heirs(), ["caio"])
+        self.change(self.dora, "papel", None, channel=SPACE, which="dora")
+        self.restart()
+        self.done("join_space", **self.eva, key=KEY)
+        self.change(self.caio, "papel", None, channel=SPACE, which="caio")
+        self.refused("link_invalido", "join_space", **self.bia, key=KEY)
+
+    def test_a_link_passes_only_from_and_to_people_who_may_invite(self):
+        self.change(self.ana, "politica", "convite")
+        self.link(self.bia)
+        self.roles(self.bia, owners=["caio"])
+        for teachers, heir in (["bia"], None), (["caio"], None), (["bia", "caio"], "caio"):
+            for user in "bia", "caio":
+                self.change(self.ana, "convida", user in teachers or None, which=user)
+            self.assertEqual(self.heirs(), [heir])
+        self.roles(self.caio, remove=["bia"])
+        self.assertEqual(self.heirs(), [])
+
+    def test_a_link_that_passes_to_an_administrator_claims_no_names(self):
+        self.done("login", user="antigo")
+        self.change(self.ana, "politica", "convite")
+        self.change(self.ana, "convida", True, which="bia")
+        self.link(self.bia)
+        self.roles(self.bia, owners=["ana"], remove=["bia"])
+        self.assertEqual(self.readable({"token": self.token("gil", invite=KEY)}), CHANNELS)
+        self.refused("nome_em_uso", "login", user="antigo", password="segredo", invite=KEY)
 
     def test_a_link_ends_with_the_token_of_the_bot_that_created_it(self):
         def reset_owner():

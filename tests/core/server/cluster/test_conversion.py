@@ -159,6 +159,19 @@ class OldRuleTests(BoardTestCase):
             self.assertEqual(self.ask("settings", **place)["settings"]["papel"]["bia"], role)
             demote()
 
+    def test_join_links_pass_on_only_after_the_conversion(self):
+        def hand_over(space):
+            place = {"token": self.ana, "space": space}
+            self.ask("create_space", **place, owners=["bia"])
+            self.ask("create_link", **place, kind="join", key=space * 22)
+            self.ask("set_roles", **place, remove=["ana"])
+
+        self.ask("login", user="bia", password="segredo")
+        hand_over("a")
+        self.board = converted(self.board, 24)
+        hand_over("b")
+        self.assertEqual([self.ask("check_link", key=each * 22).get("which") for each in "ab"], [None, "b"])
+
     def test_questions_get_their_new_states_only_after_the_conversion(self):
         ana = {"channel": "duvidas", "token": self.ana}
         self.ask("channel", **ana, threads=True)

@@ -19,10 +19,14 @@ export class Unavailable extends Error {
 /** The board's etcd is full, so only local reads work. */
 class EtcdFull extends Unavailable {}
 
+/** The board explains these refusals to programmers, by the name of a request's field. */
+const namesField = ({ erro, motivo }) =>
+  erro === 'campo_invalido' && [undefined, 'ausente', 'tipo', 'intervalo', 'valor'].includes(motivo);
+
 /** A final answer: sending the request again won't help. */
 export class Refused extends Error {
   constructor(answer) {
-    super(answer.description);
+    super(namesField(answer) ? say('badValue') : answer.description);
     this.code = answer.erro;
     this.reason = answer.motivo;
     this.similar = answer.parecido;

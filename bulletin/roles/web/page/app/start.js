@@ -2,7 +2,7 @@
 
 import { Refused, askAs, blockedAsOutage, insist, pause, write } from '../api/ask.js';
 import { database } from '../basics/database.js';
-import { element, find, ignoreDoubleClicks } from '../basics/dom.js';
+import { element, find, ignoreDoubleClicks, refuseBlankFields } from '../basics/dom.js';
 import { nextTask } from '../basics/next-task.js';
 import { say, translate } from '../basics/sentences.js';
 import { applySharedChoice, expireSharedLogin, isShared } from '../basics/shared-computer.js';
@@ -96,9 +96,10 @@ async function start() {
   offerLanguages();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
   ignoreDoubleClicks();
+  refuseBlankFields();
   keepFocus();
   shareFileLinks();
-  if (navigator.standalone && navigator.maxTouchPoints && navigator.share) { // the installed app on iOS
+  if (navigator.standalone && navigator.maxTouchPoints) { // the installed app on iOS
     import('../features/files/share-sheet.js').then((module) => module.openFilesInShareSheet(), console.warn);
   }
   startPasting();

@@ -76,6 +76,22 @@ export function ignoreDoubleClicks() {
   }, true);
 }
 
+/** Browsers take blanks in a required field for an answer. A password may consist of them. */
+export function refuseBlankFields() {
+  addEventListener('invalid', ({ target }) => { // the browser's objection replaces the board's last one
+    for (const each of (target.closest('dialog') ?? target.form).querySelectorAll('.error[role=alert]')) each.textContent = '';
+  }, true);
+  addEventListener('submit', (event) => {
+    const blank = [...event.target.querySelectorAll('input:required:enabled:not([autocomplete*=password])')]
+      .find(({ value }) => !value.trim());
+    if (!blank) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+    blank.value = '';
+    blank.reportValidity();
+  }, true);
+}
+
 // Drawings, on a square of 20 by 20
 export const CLOSE = 'M5.5 5.5l9 9M14.5 5.5l-9 9';
 export const FILE = 'M5 2.5h6.5L15 6v11.5H5zM11.5 2.5V6H15';

@@ -41,6 +41,8 @@ export const say = sentenceTable({
   save: 'Save',
   cancel: 'Cancel',
   noAnswer: 'The board doesn’t answer. Try again.',
+  badValue: 'The board doesn’t accept what you entered. Check it, and try again.',
+  passwordSaved: 'Your new password is saved.',
   textTooLong: 'The text is too long: a post can have up to 64 KiB. Shorten it, or attach it as a file.',
   blockedByProxy: 'A firewall or proxy has blocked this. Reword it, or tell the person who runs the board.',
   proxyLogin: 'The network or a proxy asks you to log in again. Reload the page.',

@@ -37,7 +37,7 @@ export function dismiss(dialog) {
   find('discard-text')?.remove(); // one Back may close both dialogs
   const keep = element('button', { className: 'plain', onclick: () => asking.close() }, say('keep'));
   const discard = element('button', { className: 'danger' }, sayCommon('discard'));
-  const asking = panel('discard-text', say('title'), element('footer', { className: 'add' }, keep, discard));
+  const asking = panel('discard-text', say('title'), element('footer', { className: 'answers' }, keep, discard));
   discard.onclick = () => {
     asking.close();
     dialog.close();

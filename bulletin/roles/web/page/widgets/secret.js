@@ -4,10 +4,10 @@
 import { copy, element } from '../basics/dom.js';
 import { say } from '../basics/sentences.js';
 
-/** @type {(label: string, text: string) => HTMLElement} */
-export function copyButton(label, text) {
+/** @type {(label: string, getText: () => string) => HTMLElement} */
+export function copyButton(label, getText) {
   const button = element('button', { type: 'button' }, label);
-  button.onclick = () => (button.textContent = say(copy(text) ? 'copied' : 'notCopied'));
+  button.onclick = () => (button.textContent = say(copy(getText()) ? 'copied' : 'notCopied'));
   return button;
 }
 
@@ -16,5 +16,5 @@ export function secretBox(label, secret, ...more) {
   const field = element('input', { value: secret, readOnly: true, 'aria-label': label });
   field.onfocus = () => field.select();
   return element('div', { className: 'secret' }, element('p', {}, label),
-    element('div', { className: 'add' }, field, copyButton(say('copy'), secret)), ...more);
+    element('div', { className: 'add' }, field, copyButton(say('copy'), () => secret)), ...more);
 }

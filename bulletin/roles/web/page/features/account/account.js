@@ -12,6 +12,7 @@ import { showPrivacyLink } from '../../widgets/privacy-link.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
+import { toast } from '../../widgets/toast.js';
 import { devices } from './devices.js';
 
 /** What the person's list of devices calls this browser. */
@@ -114,6 +115,7 @@ export class Account {
         await enter({ user, ...passwords, ...loginFields(isShared()) });
         await this.loginChanged();
         changed();
+        toast(say('passwordSaved'));
         if (had) this.reviewGrants();
       },
     });

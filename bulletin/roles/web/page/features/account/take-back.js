@@ -10,7 +10,7 @@ import { question } from '../../widgets/question.js';
 import { say as sayAccount } from './sentences.js';
 
 const say = sentenceTable({
-  changed: 'Your other logins have ended',
+  changed: 'Your new password is saved, and your other logins have ended',
   changedHelp: 'These still work. Keep only those that you recognise and need.',
   everywhereHelp: 'This ends your logins on all devices, including this one. If somebody else knows your ' +
     'password, change it instead.',

@@ -2,7 +2,7 @@
 // Turns an entry of the audit log into a sentence.
 
 import { isPermanent } from '../../model/mute-durations.js';
-import { hasTeachers } from '../../model/names/teachers.js';
+import { hasClasses, hasTeachers } from '../../model/names/teachers.js';
 import { say } from './audit-sentences.js';
 import { time } from './times.js';
 
@@ -12,6 +12,7 @@ import { time } from './times.js';
  * @property {string} user Empty for a command on a server's machine.
  * @property {string} ajuste The setting that was changed, or the action.
  * @property {string} canal
+ * @property {string} [space_title] Set if the entry is about the whole space, whose first channel is `canal`.
  * @property {string} qual
  * @property {string | number | boolean | null} valor
  */
@@ -20,13 +21,13 @@ import { time } from './times.js';
  * @param {Entry} entry
  * @param {{user: (name: string) => string, channel: (name: string) => string}} shown How users and channels are named.
  */
-export function describeEntry({ user, ajuste, canal, qual: which, valor: value }, shown) {
+export function describeEntry({ user, ajuste, canal, qual: which, valor: value, space_title: title }, shown) {
   const setting = ajuste === 'convida' && hasTeachers() ? 'teacher' : ajuste;
   const until = ['silenciado', 'visitante_ate'].includes(setting) && typeof value === 'number' ? value : 0;
   const variant = !value ? '.off' : setting === 'silenciado' && isPermanent(until) ? '.permanent' : `=${value}`;
-  const keys = [setting + variant, canal ? setting : `${setting}.without_channel`, setting];
+  const keys = [setting + variant, setting].flatMap((key) => (canal ? key : [`${key}.without_channel`, key]));
   const key = keys.find(say.has) ?? 'unknown';
-  const channel = shown.channel(canal);
+  const channel = title ? say(hasClasses() ? 'class' : 'space', { title }) : shown.channel(canal);
   const where = canal ? say('inChannel', { channel }) : say('onBoard');
   return say(key, { by: user ? shown.user(user) : say('operator'), whom: shown.user(which), which, channel, where, setting, value: `${value}`, until: time(until) });
 }

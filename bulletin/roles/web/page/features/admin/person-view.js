@@ -13,7 +13,7 @@ import { question } from '../../widgets/question.js';
 import { askForDisplayName } from '../account/profile.js';
 import { classesRow } from '../classes/person.js';
 import { badges, isMuted, muteLabel, shownName } from './people.js';
-import { deleteRecentPosts, deletionOffer } from './recent-posts.js';
+import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from './recent-posts.js';
 import { askForRemoval } from './removal.js';
 import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
@@ -91,25 +91,19 @@ export function personView(admin, person, back) {
     deleted = sentence;
     show();
   }, everything.checked);
+  const askToDelete = () =>
+    askToDeleteRecent(shownName(person), deletePosts, everything.checked ? say('deleteEverythingHelp') : undefined);
   const mute = actionRow('mute', say('posting'), () => (isMuted(person) ? set('silenciado', null) : admin.attempt(async () => {
     const deletes = deletion.box.checked;
     await admin.set('silenciado', Number(duration.value), name);
     everything.checked = false; // its row was hidden
-    if (deletes) await deletePosts();
     deletion.box.checked = false;
+    if (deletes) askToDelete();
   })), duration);
   deletion.label.classList.add('wide');
   mute.row.append(deletion.label);
 
-  const posts = actionRow('delete-recent', say('recentPosts'), () =>
-    question({
-      title: say('deleteRecentQuestion', { name: shownName(person) }),
-      help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'),
-      button: sayCommon('delete'),
-      isDestructive: true,
-      send: deletePosts,
-    }),
-  );
+  const posts = actionRow('delete-recent', say('recentPosts'), askToDelete);
   posts.button.classList.add('danger');
   posts.row.append(
     element('label', { className: 'tick wide' }, everything, element('span', {}, say('deleteEverything'))),

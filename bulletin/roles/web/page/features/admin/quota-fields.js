@@ -9,6 +9,7 @@ import { hasTeachers } from '../../model/names/teachers.js';
 import { labelled } from '../entry/fields.js';
 
 const GIB = 2 ** 30;
+const [GIB_MIN, GIB_MAX] = [0.001, 1e6];
 
 const say = sentenceTable({
   member: 'Space for each member’s attachments, in GiB',
@@ -17,7 +18,7 @@ const say = sentenceTable({
 
 /** @param {'member' | 'teacher'} role */
 function quotaField(role) {
-  const input = element('input', { type: 'number', id: `${role}-quota`, min: 0, step: 'any', required: true });
+  const input = element('input', { type: 'number', id: `${role}-quota`, step: 'any', required: true });
   let stored = 0;
   const rounded = () => Number((stored / GIB).toPrecision(4));
   const isChanged = () => input.valueAsNumber !== rounded();
@@ -29,6 +30,8 @@ function quotaField(role) {
     fill(bytes = 0) {
       stored = bytes;
       input.value = rounded();
+      // A command may have set a quota beyond these bounds, which must not block the form.
+      Object.assign(input, { min: Math.min(GIB_MIN, rounded() || GIB_MIN), max: Math.max(GIB_MAX, rounded()) });
     },
   };
 }

@@ -114,7 +114,7 @@ export class BotsDialog {
     const box = secretBox(say('token', { name }), key,
       element('p', {}, say('program')),
       element('pre', { tabIndex: 0, dir: 'ltr' }, program),
-      element('div', { className: 'add' }, copyButton(say('copyProgram'), `${program}\n`)));
+      element('div', { className: 'add' }, copyButton(say('copyProgram'), () => `${program}\n`)));
     this.#tokens.get(name)?.remove();
     this.#tokens.set(name, box);
     this.#secret.prepend(box);

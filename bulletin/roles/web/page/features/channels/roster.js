@@ -12,11 +12,12 @@ import { displayName } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
+import { ignoreFailure } from '../../state/people-requests.js';
 import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
-import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
+import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
 import { removeFromSpace, rosterTitle, staffWarning } from '../../widgets/space-buttons.js';
 import { say as sayOfModeration } from '../person/moderation.js';
 import { attempt, onSubmit } from './forms.js';
@@ -248,15 +249,28 @@ export class Roster {
       details: webhooks.details, isDestructive: true });
   }
 
+  /** Says what becomes of the user's join links if they leave. A failed request must not keep them in. */
+  async #linkNote() {
+    const { board: { user, settings }, source: { moderates, settings: { espaco: space } } } = this.view;
+    if (!space || !moderates || settings.administrador) return []; // an administrator's links need no role
+    const reply = await read('links', { space }).catch(ignoreFailure);
+    const own = reply?.links.find(({ creator }) => creator === user);
+    if (!own) return [];
+    return [own.heir
+      ? element('p', { id: 'link-passes' }, sayOfChannels('linkPasses', { name: displayName(own.heir) }))
+      : element('p', { id: 'link-ends', className: 'caution' }, sayOfChannels('linkEnds'))];
+  }
+
   async #leave() {
     const { board, source: { channel, settings } } = this.view;
     const { papel: roles = {}, espaco: space } = settings;
     const owners = Object.keys(roles).filter((user) => roles[user] === 'dono');
     const isLastOwner = owners.length === 1 && owners[0] === board.user;
+    const details = await Promise.all([staffWarning(board, settings, board.user), this.#linkNote()]);
     question({
       title: say('leaveQuestion', { name: rosterTitle(board, channel) }),
       help: isLastOwner ? say('lastOwnerHelp') : space ? sayOfChannels('leaveSpaceHelp') : say('leaveHelp'),
-      details: await staffWarning(board, settings, board.user),
+      details: details.flat(),
       button: say('leaveChannel'),
       isDestructive: true,
       send: () => this.#set(channel, 'papel', board.user, null),
@@ -281,7 +295,8 @@ export class Roster {
       write('set', { user, channel, setting: 'silenciado', which, value }));
     if (!users.length || !deletes) return;
     this.deletion.box.checked = false;
-    await deleteRecentPosts(user, users, (sentence) => (this.deleted.textContent = sentence));
+    askToDeleteRecent(users.map(displayName).join(', '),
+      () => deleteRecentPosts(user, users, (sentence) => (this.deleted.textContent = sentence)));
   }
 
   /**

@@ -36,10 +36,16 @@ export const say = spaceSentenceTable({
   findMember: 'Find a member',
   memberCount: 'Members ({count})',
   leaveSpaceHelp: 'You lose access to all its channels.',
+  linkPasses: 'Your invitation links keep working, and pass to {name}.',
+  linkEnds: 'Your invitation links will stop working. Ask whoever takes over to share a new one.',
+  deleteSpace: 'Delete space',
+  deleteSpaceHelp: 'The first channel can only be deleted with the space, and all its other channels.',
   leftOut: 'Everybody was added except {names}. Send them the join link, or ask an administrator.',
   allAreMembers: 'Everybody on the board is a member.',
   locksYouOut: 'You were not added, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
 }, {
   leaveSpaceHelp: 'a class|You lose access to all its channels.',
+  deleteSpace: 'Delete class',
+  deleteSpaceHelp: 'The first channel can only be deleted with the class, and all its other channels.',
 });

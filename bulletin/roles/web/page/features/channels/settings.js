@@ -14,6 +14,7 @@ import { consequences } from './consequences.js';
 import { onSubmit } from './forms.js';
 import { KindChoice } from './kind.js';
 import { Roster } from './roster.js';
+import { say as sayOfChannels } from './sentences.js';
 
 export class Settings {
   /** `topic` knows the channel, its settings, and what this person may change. */
@@ -94,11 +95,19 @@ export class Settings {
     this.dialog.querySelector('#webhooks .add').hidden = isReadOnly;
     this.space.show(this.topic);
     const space = settings.espaco;
+    this.#showDeletion(space === this.topic.channel);
     if (!space) return this.roster.show();
     // The space's dialog has the roster, and archives the whole space.
     for (const each of [...this.roster.forms, find('settings-private').parentElement]) each.hidden = true;
     find('settings-archived').parentElement.hidden ||=
       space === this.topic.channel || this.board.archived.has(space);
+  }
+
+  /** A space's first channel can only be deleted with the space. */
+  #showDeletion(isFirst) {
+    const [heading, help, button] = find('settings-danger').children;
+    heading.textContent = button.textContent = isFirst ? sayOfChannels('deleteSpace') : say('deleteChannel');
+    help.textContent = isFirst ? sayOfChannels('deleteSpaceHelp') : say('deleteChannelHelp');
   }
 
   #delete() {

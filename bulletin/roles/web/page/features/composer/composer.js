@@ -8,7 +8,7 @@ import { keepingTypedMention } from '../../model/formatting/mention.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
 import { placeKey } from '../../model/places.js';
-import { hasContent } from '../../state/writing/draft.js';
+import { BLANK, hasContent } from '../../state/writing/draft.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
 import { speak } from '../../widgets/attention.js';
@@ -29,6 +29,7 @@ import { formulaPreview } from './formula-preview.js';
 import { fittedLabel } from './placeholder.js';
 import { prepareInTurn } from './prepare.js';
 import { say as sayOfChanges } from './sentences.js';
+import { strandedDraft } from './stranded-draft.js';
 import { isInCodeBlock } from './suggestions.js';
 
 export class Composer {
@@ -69,6 +70,8 @@ export class Composer {
     this.text.oninput = () => this.#changed();
     this.pasteNote = new PasteNote([this.ask.title, this.text]);
     find('answering').before(this.pasteNote.element);
+    this.stranded = strandedDraft(() => this.#discardDraft());
+    find('only-reads').before(this.stranded.element);
     this.text.onkeydown = (event) => this.#key(event);
     this.completion = new Completion(this.text, find('names'), sender.board, sources, () => this.#changed());
     find('composer').onsubmit = (event) => {
@@ -165,6 +168,7 @@ export class Composer {
     }
     find('composer').dataset.audience = draft.audience;
     this.attachments.show();
+    this.stranded.show([this.editing?.text, draft.title, draft.text, ...draft.files.map(({ label }) => label.name)]);
     this.ask.show(place);
     this.followUp.show(draft, Boolean(this.chain || post));
     if (post !== this.shownAnswered) this.#renderAnswered(post); // not for each keystroke
@@ -195,6 +199,14 @@ export class Composer {
     };
     question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'),
       send, isDestructive: true });
+  }
+
+  #discardDraft() {
+    const { drafts, draft: place } = this;
+    for (const file of drafts.get(place).files) drafts.detach(place, file);
+    drafts.update(place, BLANK);
+    this.#endEdit();
+    focusMainArea();
   }
 
   #cancelEdit() {

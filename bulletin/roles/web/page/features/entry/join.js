@@ -9,7 +9,7 @@ import { readable } from '../../model/names/readable.js';
 import { reason } from '../../widgets/question.js';
 import { answerOrNull, declineLink, dropLink } from './links.js';
 import { login } from './login.js';
-import { showScreen } from './screens.js';
+import { confirmAsKnownUser, showScreen } from './screens.js';
 import { say as sayOfEntry } from './sentences.js';
 
 const say = sentenceTable({
@@ -38,15 +38,17 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
   let user = known ?? '';
   const account = user ? await answerOrNull('settings', { user, mine: true }) : null;
   const memberships = account?.settings?.canais; // missing without a password or a valid login
-  if (account && !Object.hasOwn(memberships ?? {}, which)) {
-    const help = say(memberships ? 'help' : 'needsPassword', { user });
-    const action = sayOfEntry('join');
-    await showScreen({
-      id: 'join', title: say('question', { space }), help, action, mayCancel: true, submit,
-    });
-  }
-  if (!memberships) {
-    /** @type {HTMLInputElement} */ (find('login-name')).value = user || refused;
+  // A member is asked too: on a shared device, the link is usually opened by the next pupil.
+  const isMember = Object.hasOwn(memberships ?? {}, which);
+  const isOther = account && !(await confirmAsKnownUser({
+    id: 'join',
+    title: isMember ? space : say('question', { space }),
+    help: say(memberships ? 'help' : 'needsPassword', { user }),
+    action: sayOfEntry(isMember ? 'proceed' : 'join'),
+  }));
+  const needsLogin = isOther || !memberships;
+  if (needsLogin) {
+    /** @type {HTMLInputElement} */ (find('login-name')).value = isOther ? '' : user || refused;
     // The tab keeps the link, and its next user may not be the one who opened it.
     const decline = { type: 'button', id: 'decline-join', className: 'plain', onclick: declineLink };
     find('login-form')?.append(element('button', decline, say('decline')));
@@ -55,7 +57,7 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
       : { ssoGreeting, greeting: ssoGreeting, refusal: say('noAccount') });
   }
   await enterSpace(key, { which, title }, user);
-  return { user, isChecked: !memberships };
+  return { user, isChecked: needsLogin };
 }
 
 /**

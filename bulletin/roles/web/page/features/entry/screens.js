@@ -55,6 +55,20 @@ export function showScreen({ id, title, help, fields = [], action, mayCancel = f
 }
 
 /**
+ * Asks the user of this browser to confirm what a link does. Returns false if somebody else has opened it.
+ * @param {{id: string, title: string, help: string, action: string}} screen
+ * @returns {Promise<boolean>}
+ */
+export function confirmAsKnownUser(screen) {
+  let isKnownUser = true;
+  const answer = showScreen({ ...screen, mayCancel: true, submit: async () => isKnownUser });
+  const onclick = () => void (isKnownUser = false);
+  find(screen.id)?.lastElementChild
+    ?.before(element('button', { id: 'not-me', className: 'plain', onclick }, say('notMe')));
+  return answer;
+}
+
+/**
  * Returns a refusal to show, and moves the focus to the field that caused it.
  * @param {HTMLInputElement} input
  * @param {string} description

@@ -32,10 +32,11 @@ export const say = sentenceTable({
   setUp: 'Set up the board',
   nameHasPassword: 'The name {name} already has a password. If it is yours, type that password. Otherwise choose another name.',
   similarName: 'There is already someone called {name}. If that is you, type the name exactly like that. Otherwise choose another one.',
+  notMe: 'Not me: log in as somebody else',
   // reset
   resetTitle: 'Choose a new password',
-  resetHelp: 'It is for your account on {board}, and logs out all your other devices.',
-  resetOtherHelp: 'This link is for {name}. Saving logs {name} out of all other devices. It also logs {known} out of this browser, and deletes their drafts and unsent posts.',
+  resetHelp: 'It is for your account on {board}, and logs out all your other devices. Any bots of yours stop until you give them new tokens.',
+  resetOtherHelp: 'This link is for {name}. Saving logs {name} out of all other devices, and stops their bots. It also logs {known} out of this browser, and deletes their drafts and unsent posts.',
   newPassword: 'after a reset|New password',
   saveAndLogIn: 'Save and log in',
   // login

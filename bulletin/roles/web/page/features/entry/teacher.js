@@ -9,7 +9,7 @@ import { reason } from '../../widgets/question.js';
 import { STEPS_DISMISSED } from '../welcome/welcome.js';
 import { answerOrNull, declineLink, dropLink } from './links.js';
 import { login } from './login.js';
-import { showScreen } from './screens.js';
+import { confirmAsKnownUser, showScreen } from './screens.js';
 import { say as sayOfEntry } from './sentences.js';
 
 const say = sentenceTable({
@@ -34,17 +34,16 @@ export async function joinAsTeacher(key, known, refused) {
   let user = known ?? '';
   const account = user ? await answerOrNull('settings', { user, mine: true }) : null;
   const isLoggedIn = Boolean(account?.settings?.canais); // missing without a password or a valid login
-  if (isLoggedIn) {
-    const [title, help, action] = [say('question'), say('help', { user }), say('accept')];
-    await showScreen({ id: 'become-teacher', title, help, action, mayCancel: true, submit });
-  } else {
-    /** @type {HTMLInputElement} */ (find('login-name')).value = user || refused;
+  const [title, help, action] = [say('question'), say('help', { user }), say('accept')];
+  const needsLogin = !isLoggedIn || !(await confirmAsKnownUser({ id: 'become-teacher', title, help, action }));
+  if (needsLogin) {
+    /** @type {HTMLInputElement} */ (find('login-name')).value = isLoggedIn ? '' : user || refused;
     const decline = { type: 'button', className: 'plain', onclick: declineLink };
     find('login-form')?.append(element('button', decline, say('decline')));
     user = await login('', key, { greeting: say('greeting'), ssoGreeting: say('ssoGreeting') });
   }
   await acceptInvitation(key, user);
-  return { user, isChecked: !isLoggedIn };
+  return { user, isChecked: needsLogin };
 }
 
 /**

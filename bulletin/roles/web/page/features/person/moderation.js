@@ -20,7 +20,8 @@ export const say = sentenceTable({
   demote: 'Remove as moderator of {channel}', demoteQuestion: 'Remove {name} as a moderator of {channel}?',
   remove: 'Remove from {channel}', removeQuestion: 'Remove {name} from {channel}?',
   roleQuestion: 'Change the role of {name} to “{role}”?',
-  ownerHelp: 'Owners can delete channels, and remove anybody, including you.',
+  ownerHelp: 'Owners can delete channels and posts, look up who asked any anonymous question here, '
+    + 'and remove anybody, including you.',
   moderatorHelp: 'Moderators can delete posts, and look up who asked any anonymous question here.',
   demoteHelp: 'Any bots of theirs with a higher role here are demoted too.',
   manage: 'Manage on the whole board', confirm: 'Confirm', saved: 'Saved',

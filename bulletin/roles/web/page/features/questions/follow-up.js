@@ -23,7 +23,8 @@ export class FollowUpOptions {
   #waiting = element('button', { type: 'button', id: 'send-waiting' }, say('needHelp'));
   #buttons = element('div',
     { id: 'send-as', role: 'group', 'aria-labelledby': 'send-as-label', hidden: true },
-    element('span', { id: 'send-as-label', className: 'muted' }, say('sendAs')), this.#solved, this.#waiting);
+    element('span', { id: 'send-as-label', className: 'muted' }, say('sendAs')),
+    element('div', { className: 'answers' }, this.#solved, this.#waiting));
   /** @type {Offer | undefined} */
   #offer;
   #draft = BLANK;

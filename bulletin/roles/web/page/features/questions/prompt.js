@@ -11,7 +11,8 @@ export class QuestionPrompt {
   #text = element('p', { role: 'status' });
   #solved = element('button', { type: 'button', id: 'prompt-solved' });
   #waiting = element('button', { type: 'button', id: 'prompt-waiting', className: 'outlined' });
-  #line = element('div', { id: 'prompt', hidden: true }, this.#text, this.#solved, this.#waiting);
+  #line = element('div', { id: 'prompt', hidden: true }, this.#text,
+    element('div', { className: 'answers' }, this.#solved, this.#waiting));
   /** The clocks of the replies that didn't help. Saying so changes nothing in a waiting question. */
   #declined = new Set();
 

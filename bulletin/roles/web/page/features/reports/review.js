@@ -235,10 +235,12 @@ export class ReviewDialog {
       .map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
     const send = async () => {
       const value = Number(duration.value);
-      await write('set', { user: board.user, channel, setting: 'silenciado', which: report.accused, value });
+      await write('set',
+        { user: board.user, channel, setting: 'silenciado', which: report.accused, value, only_higher: true });
       outcome.textContent = say('muted', names);
     };
     const title = say(channel ? 'muteInChannel' : 'muteOnBoard', names);
-    question({ title, details: [duration], button: say('mute'), send });
+    const help = board.supports('LONGER_MUTES_KEPT') ? say('longerStays') : '';
+    question({ title, help, details: [duration], button: say('mute'), send });
   }
 }

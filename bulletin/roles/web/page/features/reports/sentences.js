@@ -38,6 +38,7 @@ export const say = sentenceTable({
   mute: 'Mute author',
   muteInChannel: 'Mute {name} in {channel}?',
   muteOnBoard: 'Mute {name} on the whole board?',
+  longerStays: 'If they already have a longer mute, that one stays.',
   muted: '{name} is muted. The report stays open.',
   period: 'If the staff delete the post, the administrators keep this report for {period}, ' +
     'or longer if needed.',

@@ -92,11 +92,12 @@ export function startWelcome(board) {
     'section',
     { id: 'notification-offer', hidden: true, 'aria-labelledby': 'notification-question' },
     element('p', { id: 'notification-question' }, say(needsHomeScreen ? 'install' : 'offer')),
-    element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) },
-      say(needsHomeScreen ? 'dismiss' : 'decline')),
-    needsHomeScreen
-      ? ''
-      : element('button', { type: 'button', onclick: dismiss(offered, turnOnNotifications) }, say('accept')),
+    element('div', { className: 'answers' },
+      element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) },
+        say(needsHomeScreen ? 'dismiss' : 'decline')),
+      needsHomeScreen
+        ? ''
+        : element('button', { type: 'button', onclick: dismiss(offered, turnOnNotifications) }, say('accept'))),
   );
   find('chain')?.before(list, offer);
 
