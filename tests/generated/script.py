@@ -321,6 +321,9 @@ def spaces(board):
     board.set("ana", "espaco", "turma", channel="anexo")
     board.do("bia", "spaces")
     board.do("bia", "space_members", space="turma")
+    board.do("bia", "create_space", space="cedida", owners=["ana"])
+    board.do("bia", "create_link", kind="join", space="cedida", key=key("heir"))
+    board.do("bia", "set_roles", space="cedida", remove=["bia"])
 
 
 @scene
