@@ -1256,6 +1256,7 @@ declare namespace Replies {
     professor?: boolean;
     teacher?: boolean;
     guests?: GuestTerms;
+    heir?: string;
   }
   interface LinkChecked {
     tipo: 'setup' | 'invite' | 'reset' | 'join';
@@ -1936,6 +1937,7 @@ interface SettingValues {
   criador_espaco: unknown;
   link_espaco: unknown;
   link_emitido: boolean;
+  link_herdado: boolean;
   barrado: boolean;
   convida: boolean;
   visitante: boolean;

@@ -3,6 +3,7 @@
 
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
+  LONGER_MUTES_KEPT: 26,
   STARRED_CHANNEL: 26,
   mark_read: 26,
   preview_removal: 26,
