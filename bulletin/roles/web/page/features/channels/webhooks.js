@@ -127,5 +127,6 @@ export class Webhooks {
     this.#showUrls();
     box.querySelector('input')?.focus();
     await this.#load();
+    box.scrollIntoView({ block: 'nearest' }); // The new row has pushed it down.
   }
 }
