@@ -41,7 +41,8 @@ def activity(event: str, delivery: Fields) -> Activity | None:
             return push(delivery, delivery.count("total_commits_count"), _push_url(delivery))
         case "Merge Request Hook" | "Issue Hook", action if action in _CHANGES:
             thing = Thing.ISSUE if event == "Issue Hook" else Thing.MERGE_REQUEST
-            return Activity(_CHANGES[action], thing, *map(subject.text, ("url", "iid", "title")))
+            url, number, title = map(subject.text, ("url", "iid", "title"))
+            return Activity(_CHANGES[action], thing, url, number, title)
         case "Note Hook", "create" | "" if not subject["system"]:
             return _comment(delivery, subject)
         case "Release Hook", _ if delivery.text("action") == "create":

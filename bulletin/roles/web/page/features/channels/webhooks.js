@@ -18,15 +18,16 @@ const day = dateFormatter(wanted, { dateStyle: 'medium' });
 
 const sayStep = sentenceTable({
   forge: 'In GitHub, GitLab, Gitea or Forgejo, open the repository’s Settings → Webhooks, add this URL, and select all events. This channel then sees titles and commit messages, even of a private repository.',
-  language: 'For their posts in your language, append {query} to the URL.',
+  language: 'For their posts in your language, append this to the URL:',
   others: 'In other programs, choose Slack, and enter this URL.',
 });
 
 /** @returns {HTMLElement[]} What to do with a new URL. */
 function steps() {
   const [code] = language.split('-');
-  const translated = code === 'en' ? '' : ` ${sayStep('language', { query: `?lang=${code}` })}`;
-  return [sayStep('forge') + translated, sayStep('others')].map((text) => element('p', {}, text));
+  const query = element('code', { dir: 'ltr' }, `?lang=${code}`);
+  const translated = code === 'en' ? [] : [' ', sayStep('language'), ' ', query];
+  return [element('p', {}, sayStep('forge'), ...translated), element('p', {}, sayStep('others'))];
 }
 
 export class Webhooks {
