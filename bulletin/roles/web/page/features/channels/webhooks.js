@@ -38,6 +38,8 @@ export class Webhooks {
   /** @type {Map<string, {channel: string, box: HTMLElement}>} The new webhooks' URLs, by id. */
   #urls = new Map();
   #secret = element('div');
+  /** They move to the newest URL. */
+  #steps = steps();
   #problem = element('p', { className: 'error', role: 'alert' });
   section = element('form', { id: 'webhooks', hidden: true },
     element('h3', {}, say('webhooks')),
@@ -121,7 +123,7 @@ export class Webhooks {
     const request = { user: this.board.user, channel, name };
     const { webhook: id, key } = await writeOnce('create_webhook', request, `bib_${random(16)}`);
     const url = new URL(`hooks/${[channel, name, key].map(encodeURIComponent).join('/')}`, publicUrl());
-    const box = secretBox(say('address', { name }), url.href, ...steps());
+    const box = secretBox(say('address', { name }), url.href, ...this.#steps);
     this.#urls.set(id, { channel, box });
     if (channel !== this.#channel) return;
     this.#name.value = '';
