@@ -17,7 +17,7 @@ export const say = spaceSentenceTable({
   files: 'Files',
   showFiles: 'Show this channel’s files',
   webhooks: 'Webhooks',
-  webhooksHelp: 'A webhook lets another program post here. It accepts messages in Slack’s format.',
+  webhooksHelp: 'A webhook lets another program post here, such as GitHub, GitLab, or any that can post to Slack.',
   webhookName: 'Name, such as “alerts”',
   create: 'Create',
   created: 'created {time}',
