@@ -136,8 +136,13 @@ def _choose_groups(
     unchosen = (choice or TableChoice()).left_out(groups)
     rows = [*read.entries, *(attrs.evolve(each, status="") for each in read.left_out if each.groups)]
     entries = tuple(each for each in rows if unchosen.isdisjoint(each.groups))
-    left_out = tuple(each for each in read.left_out if not (each.groups and unchosen.isdisjoint(each.groups)))
-    return attrs.evolve(read, entries=entries, left_out=left_out)
+    left_out = []
+    for each in read.left_out:
+        if not each.groups:
+            left_out.append(each)
+        elif group := next((groups[position] for position in each.groups if position in unchosen), None):
+            left_out.append(attrs.evolve(each, status=group.label))
+    return attrs.evolve(read, entries=entries, left_out=tuple(left_out))
 
 
 def _usable_entries(host: CommandContext, read: ClassListRead, *, removes: bool) -> Sequence[ClassListEntry]:

@@ -210,6 +210,11 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", f"{line} {columns} --only {only}", table)
             self.assertEqual(sorted(self.roster("7A")), members)
 
+    def test_row_is_named_with_the_group_that_leaves_it_out(self):
+        table = "user;Profil;Sortie\nbia;Élève;\ncaio;Élève;1.2.2026\neva;Mère;"
+        self.run_as("ana", "space member 7A --only Profil=Élève,Sortie=", table)
+        self.assertIn("caio (Sortie: ...); eva (Mère)", str(self.screen.stderr_lines))
+
     def test_unknown_role_stops_a_command_except_on_a_teams_board(self):
         table = "user,Role\nbia,Engineer\ncaio,Manager"
         self.run_as("ana", "space member 7A", table, status=1)

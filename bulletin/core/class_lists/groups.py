@@ -56,6 +56,11 @@ class Group(NamedTuple):
     def is_chosen(self) -> bool:
         return self.choice is Choice.IN
 
+    @property
+    def label(self) -> str:
+        """The value, with the heading if it says nothing alone."""
+        return f"{self.heading}: {self.value or '-'}" if self.value in ("", OTHERS) else self.value
+
 
 class SortingColumn(NamedTuple):
     """A column's groups, and for each row of the table the position of its group."""

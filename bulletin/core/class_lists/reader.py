@@ -443,7 +443,7 @@ class _Reader:
             elif status is not Status.ACTIVE:
                 self.left_out.append(entry._replace(status=stated))
             elif unchosen and self._adding:
-                self.left_out.append(entry._replace(status=unchosen.value or f"{unchosen.heading}: -"))
+                self.left_out.append(entry._replace(status=unchosen.label))
             else:
                 yield entry
         if unknown and is_unclear and (who.given or not who.logins):
