@@ -283,7 +283,11 @@ export class Unread {
 
   /** Marks every conversation as read. */
   seeAll() {
-    for (const [channel, seq] of this.store.channels) this.see(`#${channel}`, seq);
+    if (!this.store.ready) return;
+    const heads = [...this.store.channels].filter(([channel, seq]) => seq > this.readTo(`#${channel}`));
+    // One change for all, since each rewrites the stored positions.
+    this.positions.merge(heads.map(([channel, seq]) =>
+      [`#${channel}`, [this.positions.get(`#${channel}`)[0], seq, false]]));
     for (const [name, { newest }] of this.posts) {
       if (name[0] === '@' && this.count(name)) this.see(name, newest);
     }
