@@ -1,5 +1,6 @@
 """What the commands share about guests: their end date, and what a link lets its holder read."""
 
+from collections.abc import Callable
 from datetime import date, datetime, time, timedelta
 from typing import Any, Final
 
@@ -52,12 +53,12 @@ def link_fields(terms: GuestTerms | None) -> dict[str, Any]:
     return {"guest": True, "channels": terms.channels, "guest_until": terms.until or None} if terms else {}
 
 
-def say_what_link_opens(show: Printer, terms: GuestTerms | None) -> None:
+def say_what_link_opens(show: Printer, terms: GuestTerms | None, label: Callable[[str], str] = str) -> None:
     if terms is None:
         show.notice(N_("New accounts are members, who can read all public channels."))
         return
     if terms.channels:
-        channels = escape_controls(", ".join(terms.channels))
+        channels = escape_controls(", ".join(map(label, terms.channels)))
         show.notice(N_("New accounts are guests, who can read only: {channels}"), channels=channels)
     else:
         show.notice(N_("New accounts are guests, who can read no channel until its owner adds them."))

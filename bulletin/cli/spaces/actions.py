@@ -163,7 +163,7 @@ async def create_link(client: CommandRunner, space: str, *, days: int | None, re
     checked = await client.board.check_link(link.key)
     time, provider = format_time(checked.expires), (await client.board.about()).sso
     if checked.creates_accounts or provider:
-        say_what_link_opens(show, link.guests)
+        say_what_link_opens(show, link.guests, (await fetch_space_names(client.board)).label)
     if checked.creates_accounts:
         show.notice(N_("Anybody who has this link can join until {time}."), time=time)
     elif provider:
@@ -190,7 +190,7 @@ async def list_links(client: CommandRunner, space: str) -> None:
     if not links:
         show.notice(N_("There are no links."))
     elif any(link.creates_accounts for link in links):
-        say_what_link_opens(show, links[0].guests)
+        say_what_link_opens(show, links[0].guests, (await fetch_space_names(client.board)).label)
 
 
 async def revoke(client: CommandRunner, space: str, link: str) -> None:
