@@ -227,7 +227,7 @@ class CommandRunner(CommandJob):
     async def _advise(self, refused: Refused, gone: str | None, suggestion: str | None) -> None:
         """Print what to do after a refusal."""
         show, refusal = self.show, refused.refusal
-        has_advice = refusal.reason is Reason.REMOVED_FROM_BOARD or (
+        has_advice = refusal.says_access_ended or (
             refusal.code in {Code.NO_SERVERS, Code.UNKNOWN_OPERATION, Code.NO_SUCH_USER}
             and refusal.reason is not None
         )

@@ -86,7 +86,7 @@ class LoginPrompt:
         except Refused as refused:
             if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._prompter.is_interactive:
                 raise
-            if refused.refusal.reason is Reason.REMOVED_FROM_BOARD:
+            if refused.refusal.says_access_ended:
                 raise
             if refused.refusal.reason is Reason.SSO_REQUIRED:
                 self._prompter.report_refusal(refused)  # An administrator can still use a password.

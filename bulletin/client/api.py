@@ -883,7 +883,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         If the login token was rejected, stop sending it. If the refusal suggests another spelling of a user
         or channel name, use that spelling from now on.
         """
-        if refused.refusal.reason is Reason.REMOVED_FROM_BOARD:
+        if refused.refusal.says_access_ended:
             return False  # Without the token, the board would not give this reason.
         if refused.refusal.code is Code.NOT_AUTHORIZED and self.link.caller.token is not None:
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token

@@ -312,8 +312,8 @@ class BoardConnection:
             raise NoAnswer(write=write, why=str(self.problem))
         if isinstance(outcome, Refusal):
             outcome = with_invalid_character(outcome, request)
-            is_removed = outcome.reason is Reason.REMOVED_FROM_BOARD
-            if outcome.code is Code.NOT_AUTHORIZED and (token or self.caller.token) and not is_removed:
+            has_ended = outcome.says_access_ended
+            if outcome.code is Code.NOT_AUTHORIZED and (token or self.caller.token) and not has_ended:
                 outcome = attrs.evolve(outcome, reason=Reason.INVALID_TOKEN)  # servers ignore a malformed one
             raise Refused(outcome if write else as_definite(outcome), finished.message)
         assert isinstance(outcome, expected), "Caller has checked the type of the reply"

@@ -946,6 +946,11 @@ class Refusal(Exception):
     quota_in_trash: int = attrs.field(default=0, eq=False)
 
     @property
+    def says_access_ended(self) -> bool:
+        """Whether the sender was removed, or is a guest past the end. Logging in again won't help."""
+        return self.reason in (Reason.REMOVED_FROM_BOARD, Reason.GUEST_ENDED)
+
+    @property
     def word(self) -> str:
         """The stable name of the code on the wire, such as ``canal_inexistente``."""
         return self.code.value.code

@@ -284,8 +284,8 @@ async def _apply_action(
 
 
 async def _set_guest(admin: Admin, name: str, until: Value, *, is_guest: bool) -> None:
-    await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
-    await send_request(admin, SetSetting("", settings.GUEST, "", name, is_guest or None))
+    if not (is_guest and (await fetch_settings(admin, name))[settings.GUEST]):
+        await send_request(admin, SetSetting("", settings.GUEST, "", name, is_guest or None))
     if is_guest:
         await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, until))
         admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)

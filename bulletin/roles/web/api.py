@@ -262,7 +262,7 @@ async def call_operation(
         except Refused as error:
             if from_cookie is None or error.refusal.code is not Code.NOT_AUTHORIZED:
                 raise
-            if error.refusal.reason is Reason.REMOVED_FROM_BOARD:
+            if error.refusal.says_access_ended:
                 raise  # The token stays, so that the login form gets this reason too.
             delete_token_cookie(request, user)  # the token is stale; the user may no longer have a password
             result = await ask(token=incoming.token)

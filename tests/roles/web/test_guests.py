@@ -107,3 +107,5 @@ class GuestStreamTests(FeedTestCase):
         self.pass_time(IDLE_POLL_SECONDS + 0.1)
         self.assertTrue(all(stream.closed for stream in streams))
         self.assertEqual([stream.status for stream in self.open_all(self.caio)], [401] * 3)
+        response = self.request("/api/channels", Authorization=f"Bearer {self.caio['token']}")
+        self.assertEqual(response.json["reason"], "guest_ended")
