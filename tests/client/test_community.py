@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client import About, Board, Code, LinkKind, MentionReport, Refused, Unread
+from bulletin.client import About, Board, Code, GuestTerms, LinkKind, MentionReport, Refused, Unread
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.setting_values import StoredLink
 from bulletin.core.errors import Reason
@@ -17,6 +17,24 @@ SETUP_KEY = "s" * 22
 class GroupTests(SynchronousTestCase):
     def test_script_sets_up_a_board_and_runs_a_class(self):
         self.successResultOf(self.run_class(CoreBoard().with_page()))
+
+    def test_script_invites_a_guest_and_makes_a_member(self):
+        self.successResultOf(self.host_guest(CoreBoard().with_page()))
+
+    async def host_guest(self, core):
+        core.configure("link", StoredLink("setup", "", "", 1e12), token_id(SETUP_KEY))
+        ana, bia = Board(DirectLink(core), "ana"), Board(DirectLink(core), "bia")
+        await ana.set_up(SETUP_KEY, "segredo", board_name="Lab", policy="invite")
+        await ana.create("projeto")
+        invitation = await ana.create_guest_invitation(["projeto"], until=9e9)
+        self.assertEqual(invitation.guests, GuestTerms(("projeto",), 9e9))
+        await bia.login("esquecida", invite=invitation.key)
+        self.assertEqual(await bia.channels(), ["projeto"])
+        await ana.make_member("bia")
+        self.assertEqual(await bia.channels(), ["geral", "projeto"])
+        await ana.make_guest("bia", 8e9)
+        person = await ana.person("bia")
+        self.assertEqual((person.is_guest, person.guest_until), (True, 8e9))
 
     async def run_class(self, core):
         core.configure("link", StoredLink("setup", "", "", 1e12), token_id(SETUP_KEY))
