@@ -185,14 +185,14 @@ def own_settings(board):
     board.set("bia", "lido", 1, which="forum", generation=1)
     board.set("bia", "bloqueado", which="davi")
     board.set("bia", "conversa_silenciada", which="davi")
-    board.set("bia", "canal_favorito", which="geral")
-    board.set("bia", "conversa_favorita", which="davi")
     board.set("bia", "sossego", "22:00-07:00 UTC")
     board.set("bia", "pausa", 3600)
     board.do("bia", "find_people", matching="davi")
     board.do("bia", "read_class_list", text="Beatriz Souza\ncaio")
     board.do("ana", "search", text='from:"caio" in:"forum"')
     board.do("bia", "left_posts")
+    board.set("bia", "canal_favorito", which="geral")
+    board.set("bia", "conversa_favorita", which="davi")
 
 
 @scene
@@ -210,8 +210,6 @@ def board_settings(board):
         board.set("root", limit, 1_000_000)
     board.set("root", "sem_limite", which="ana")
     board.set("root", "convida", which="ana")
-    board.set("root", "visitante", None, which="ana")
-    board.set("root", "visitante_ate", None, which="ana")
     restrictions = {"convite": "código", "limite_ritmo": True, "robos_reservados": True}
     for setting, value in restrictions.items():
         board.set("root", setting, value)
@@ -336,6 +334,30 @@ def contact_rule(board):
     board.do("bia", "message", dst="caio", message="oi")
     board.check()
     board.set("root", "contato", "todos")
+    board.set("root", "politica", "aberto")
+
+
+@scene
+def guests(board):
+    board.set(
+        "root", "visitante", None, which="caio"
+    )  # A held upgrade ends the scene while the board is open.
+    board.set("root", "politica", "convite")
+    until = board.cluster.now.wall + 300 * DAY
+    board.do(
+        "root",
+        "create_link",
+        kind="invite",
+        key=key("guest"),
+        guest=True,
+        channels=["geral"],
+        guest_until=until,
+    )
+    board.set("root", "visitante", which="caio")
+    board.set("root", "visitante_ate", until, which="caio")
+    board.do("caio", "people")
+    board.check()
+    board.set("root", "visitante", None, which="caio")
     board.set("root", "politica", "aberto")
 
 

@@ -126,7 +126,11 @@ async def invite(
             N_("The first person to accept this invitation becomes a teacher. Send it privately.")
         )
     else:
-        terms = {"for_guests": flags["guest"], "channels": tuple(channel or ()), "guest_until": until or 0.0}
+        terms: dict[str, Any] = {
+            "for_guests": flags["guest"],
+            "channels": tuple(channel or ()),
+            "guest_until": until or 0.0,
+        }
         link = await issue_link(admin, LinkKind.INVITE, days=days, **terms)
         days = min(days, ceil((until - admin.now().wall) / 86_400)) if until else days
         if code := qr_code(link):

@@ -163,7 +163,7 @@ def guest_terms(board: BoardState, link_id: str) -> GuestTerms | None:
     if (invitation := settings.get(GUEST_LINK, "", link_id)) and settings.policy == INVITE_ONLY:
         return GuestTerms(tuple(invited_channels(settings, invitation)), invitation.until, sso_members)
     space = settings.spaces.space_by_link.get(link_id)
-    if space is None or settings.get(LINK, "", link_id):
+    if space is None or link_id in settings.get_all(LINK):
         return None
     channels = tuple(sorted(settings.spaces.channels[space] - settings.trash.hidden))
     creates_guests = space_links_create_guests(settings, REVISION_OF_LEVEL[board.level])

@@ -45,7 +45,7 @@ class Guests:
             case CommandKind.CREATE_SPACE:
                 return True
             case CommandKind.ADD_SPACE_CHANNEL:
-                return is_space
+                return bool(is_space)
             case CommandKind.CREATE_CHANNEL:
                 return not get("papel", command.target, guest)
             case CommandKind.OPEN_GROUP:

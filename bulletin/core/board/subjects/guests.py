@@ -43,7 +43,7 @@ class Guests:
 
     def end_of(self, user: str) -> float:
         """Return when a user's access ends, or 0. That holds under every policy, since roles stay."""
-        return (self.ends and self._store.get(GUEST_UNTIL, self._bots.account_of(user))) or 0.0
+        return self._store.get(GUEST_UNTIL, self._bots.account_of(user)) or 0.0
 
     def has_ended(self, user: str, time: float) -> bool:
         return 0 < self.end_of(user) <= time

@@ -248,9 +248,9 @@ class Journal:
     def _wider_changes(self, setting: str, subject: str) -> list[Change]:
         """Return what a setting changes for a space's channels and members, or a guest's channels and bots."""
         if setting == GUEST:
-            bots, channels = self._settings.bots.bots_of(subject), self._settings.roles.channels_of(subject)
+            bots, own = self._settings.bots.bots_of(subject), self._settings.roles.channels_of(subject)
             changes = [Change(kind, bot) for bot in bots for kind in (Kind.PERSON, Kind.ACCOUNT)]
-            return changes + [Change(Kind.CHANNEL, channel) for channel in sorted(channels)]
+            return changes + [Change(Kind.CHANNEL, channel) for channel in sorted(own)]
         if setting == SPACE:
             return [Change(Kind.ACCOUNT, user) for user in self._settings.roles.roles_in(subject)]
         channels = self._settings.spaces.channels_affected(setting, subject)
