@@ -2,7 +2,15 @@
 // The groups into which a pasted table's columns sort its rows, with a checkbox for each.
 
 import { element } from '../../basics/dom.js';
-import { say } from './sentences.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+const say = sentenceTable({
+  groups: 'Whom to include, by {heading}',
+  emptyGroup: '(empty)',
+  otherGroup: '(other)',
+  unknownGroups: 'Some words are unknown. Tick whom to include under each heading.',
+  tickAll: 'Tick all unknown groups',
+});
 
 /** @typedef {Replies.ClassListEntry} Row */
 
@@ -12,7 +20,7 @@ export class GroupChooser {
   /** @type {HTMLInputElement[]} In the order of the reply's groups. */
   #boxes = [];
   /** @type {HTMLElement} */
-  element = element('div', { className: 'row-groups', hidden: true });
+  element = element('div', { className: 'row-groups' });
 
   /** @param {(before: Row[], after: Row[]) => void} changed Gets the ticked rows before and after a change. */
   constructor(changed) {
@@ -32,7 +40,6 @@ export class GroupChooser {
     const headings = new Set(groups.map(({ heading }) => heading));
     this.element.replaceChildren(...[...headings].map((heading) =>
       element('fieldset', {}, element('legend', {}, say('groups', { heading })), ...labels.filter((_, index) => groups[index].heading === heading))));
-    this.element.hidden = !groups.length;
     let ticked = this.#ticked();
     const follow = () => this.changed(ticked, (ticked = this.#ticked()));
     this.element.onchange = follow;

@@ -10,7 +10,6 @@ import { PeopleSearch } from '../../state/people-search.js';
 import { orOfferReload } from '../lazy.js';
 import { reason } from '../question.js';
 import { avatar } from './avatar.js';
-import { GroupChooser } from './groups.js';
 import { say } from './sentences.js';
 
 const SEPARATOR = /[,;\t\r\n]/;
@@ -54,8 +53,8 @@ export class PeoplePicker {
   #staff = new Set();
   /** @type {Set<string> | null} Fetched when the first person is chosen. */
   #removed = null;
-  #groups = new GroupChooser((before, after) => this.#regroup(before, after));
-  #question = element('div');
+  /** @type {HTMLElement} Holds the question about a table's name columns, or its groups. */
+  #question = element('div', { className: 'table-question' });
   #chips = element('ul', { 'aria-label': say('chosen') });
   #list = element('ul', { role: 'listbox', 'aria-label': say('suggestions'), tabIndex: -1, hidden: true });
   #nobody = element('p', { className: 'muted nobody', role: 'status' });
@@ -79,7 +78,7 @@ export class PeoplePicker {
     });
     const field = element('div', { className: 'chips', onclick: () => this.input.focus() }, this.#chips, this.input);
     /** @type {HTMLElement} */
-    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#question, this.#groups.element, this.#report, this.#nobody);
+    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#question, this.#report, this.#nobody);
     this.input.oninput = () => (SEPARATOR.test(this.input.value) ? this.#take(this.input.value) : this.#suggest());
     this.input.onpaste = (event) => this.#paste(event);
     this.input.onkeydown = (event) => this.#key(event);
@@ -102,7 +101,6 @@ export class PeoplePicker {
     this.#problems.clear();
     this.#staff.clear();
     this.#table = {};
-    this.#groups.show({});
     this.#question.replaceChildren();
     this.#reading = new Set();
     this.#failure = '';
@@ -115,7 +113,7 @@ export class PeoplePicker {
   remove(...users) {
     for (const user of users) this.#chosen.delete(user);
     // Once a form has sent everybody, unticking a group would not take its people out again.
-    if (users.length && !this.#chosen.size) this.#groups.show({});
+    if (users.length && !this.#chosen.size) this.#question.replaceChildren();
     this.#show();
   }
 
@@ -159,21 +157,24 @@ export class PeoplePicker {
     try {
       const table = await readClassList(this.board, text, nameColumns);
       const asking = table.name_columns && await orOfferReload(import('./name-columns.js'));
+      const sorting = table.groups && await orOfferReload(import('./groups.js'));
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
-      if (asking || table.used) {
+      if (table.name_columns) {
         const answer = (/** @type {string[]} */ headings) => {
           this.input.focus();
           this.#take(text, undefined, headings);
         };
-        this.#question.replaceChildren(asking ? asking.nameColumnsQuestion(table.name_columns, answer) : '');
-      }
-      if (table.name_columns) {
-        this.#groups.show((this.#table = {}));
+        this.#question.replaceChildren(asking?.nameColumnsQuestion(table.name_columns, answer) ?? '');
+        this.#table = {};
         return false;
       }
+      const groups = sorting && new sorting.GroupChooser((before, after) => this.#regroup(before, after));
       const ignored = table.ignored?.filter((each) => !table.groups?.some(({ heading }) => heading === each));
-      if (table.used) this.#table = { ...table, ignored: ignored?.length ? ignored : undefined };
-      const entries = table.used ? this.#groups.show(table) : table.entries;
+      if (table.used) {
+        this.#table = { ...table, ignored: ignored?.length ? ignored : undefined };
+        this.#question.replaceChildren(groups?.element ?? '');
+      }
+      const entries = groups?.show(table) ?? table.entries;
       this.#add(entries, completion);
       // The user must see the groups before the form is sent.
       return !table.groups && entries.every(({ users }) => users.length === 1);
