@@ -17,6 +17,7 @@ from bulletin.core.board.settings import (
     LINK,
     OWNER,
     RULES,
+    SCHEDULED,
     SPACE,
     TOKEN,
     WEBHOOK,
@@ -124,6 +125,10 @@ TARGETS = {
         focus.key_of(JOIN_LINK, focus.space) if "space" in request.fields else focus.key_of(LINK)
     ),
     "cursor": lambda focus, request: focus.board.cursors.get(request.operation),
+    "reschedule.number unschedule.number send_scheduled.number": lambda focus, request: focus.pick(
+        [*map(int, focus.settings.get_all(SCHEDULED, request.sender))]
+    ),
+    "at": lambda focus, _: focus.board.cluster.now.wall + focus.pick((1, 60, 86_400)),
     "webhook": lambda focus, _: focus.key_of(WEBHOOK, focus.channel),
     "revoke_bot.name": lambda focus, _: focus.pick(focus.settings.by_subject(BOT)),
     "report": lambda focus, _: focus.pick(focus.settings.reports.by_id),

@@ -59,6 +59,7 @@ _CHANNEL_WRITES: Final = (
     CommandKind.KEEP_WAITING,
     CommandKind.ASK_ANONYMOUSLY,
     CommandKind.VOTE,
+    CommandKind.CLOSE_POLL,
 )
 
 
@@ -237,6 +238,10 @@ class Accounts:
             CommandKind.TRASH,
             CommandKind.RESTORE,
             CommandKind.DELETE_TRASHED,
+            CommandKind.SCHEDULE,
+            CommandKind.RESCHEDULE,
+            CommandKind.UNSCHEDULE,
+            CommandKind.SEND_SCHEDULED,
         ):
             return None
         reveals = command.kind == CommandKind.REVEAL_ASKER

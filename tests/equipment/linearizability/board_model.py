@@ -20,7 +20,7 @@ from bulletin.core.board.handlers.accounts import ChannelKind, NewToken
 from bulletin.core.board.handlers.anonymous_posts import AnonymousPost, AskerLookup
 from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
-from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.marks import Pin, PollClosing, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.reports import ReportedPost, Verdict
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
@@ -71,6 +71,7 @@ from tests.equipment.linearizability.retry_model import RetryModel, findings_of
 from tests.equipment.linearizability.space_model import Spaces
 from tests.equipment.linearizability.thread_model import Threads
 from tests.equipment.linearizability.trash_model import Trash
+from tests.equipment.linearizability.waiting_model import KINDS as WAITING_KINDS, WaitingPosts
 
 
 @attrs.frozen
@@ -176,6 +177,10 @@ class BoardModel:
         init=False, default=attrs.Factory(lambda self: Identities(self.accounts), takes_self=True)
     )
     _retries: RetryModel[WriteOutcome] = attrs.field(init=False, factory=RetryModel)
+    _waiting: WaitingPosts = attrs.field(
+        init=False,
+        default=attrs.Factory(lambda self: WaitingPosts(self._post_refusal, self._add_post), takes_self=True),
+    )
 
     def apply(self, command: Command, position: int = 0) -> WriteOutcome:
         """Apply the next operation of the log, and return the outcome that its client should see."""
@@ -238,6 +243,8 @@ class BoardModel:
                 needed = [Reaction.unpack(command.payload).seq]
             case CommandKind.REPORT:
                 needed = [ReportedPost.unpack(command.payload).seq]
+            case CommandKind.CLOSE_POLL:
+                needed = [PollClosing.unpack(command.payload).seq]
             case CommandKind.PIN if not (pin := Pin.unpack(command.payload)).removes:
                 needed = [pin.seq]
             case CommandKind.ACCEPT if not (answer := ThreadFlag.unpack(command.payload)).removes:
@@ -287,6 +294,8 @@ class BoardModel:
             CommandKind.REVEAL_ASKER: self._reveal_asker,
             CommandKind.MARK_THREAD: self._mark_thread,
             CommandKind.VOTE: self._vote,
+            CommandKind.CLOSE_POLL: self._close_poll,
+            **dict.fromkeys(WAITING_KINDS, self._change_waiting),
             CommandKind.REPORT: self._report,
             CommandKind.CLOSE_REPORT: self._close_report,
             CommandKind.OPEN_GROUP: self._open_group,
@@ -329,7 +338,30 @@ class BoardModel:
         )
         return is_deletion and is_author and command.revision >= Gate.AUTHORS_ALWAYS_DELETE
 
-    def _run_naming(self, requester: Requester, command: Command, refused: Code | None) -> WriteOutcome:
+    def _change_waiting(self, requester: Requester, command: Command) -> WriteOutcome:
+        result = self._waiting.apply(requester, command, self.clock)
+        return WriteOutcome(result) if isinstance(result, Code) else WriteOutcome(seq=result)
+
+    def _post_refusal(self, command: Command) -> Code | None:
+        """Return the error code that a registered user's post would get. A reminder passes even a mute."""
+        requester = self.accounts.requester_of(command)
+        if command.kind == CommandKind.SEND and command.target == command.user:
+            return Code.USER_REMOVED if self.accounts.get("banido", "", command.user) else None
+        refused = self.accounts.write_refusal(requester, command)
+        if not refused and self._contact.forbids(requester, command):
+            return Code.FORBIDDEN
+        return self._run_naming(requester, command, refused, only_checks=True).refused
+
+    def _add_post(self, command: Command) -> int:
+        seq = self._post(command, PostExtras.unpack(command.payload)).seq
+        if command.target == command.user:  # A reminder has no badge.
+            posts = self._posts[command.target]
+            posts[-1] = attrs.evolve(posts[-1], by_administrator=False)
+        return seq
+
+    def _run_naming(
+        self, requester: Requester, command: Command, refused: Code | None, *, only_checks: bool = False
+    ) -> WriteOutcome:
         """Apply one of the commands that may register a name."""
         if command.kind in _POSTS:
             expected, missing = _POSTS[command.kind]
@@ -358,7 +390,7 @@ class BoardModel:
         )
         refused = refused or self.accounts.block_refusal(requester, command.target)
         refused = refused or self._extras_refusal(requester, command, extras)
-        if refused is not None:
+        if refused is not None or only_checks:
             return WriteOutcome(refused)
         if creates:
             return self._create_channel(requester, command)
@@ -567,6 +599,16 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_CHANNEL)
         refused = self.threads.vote(requester.user, (channel, vote.seq), vote.choices)
         return WriteOutcome(refused, seq=0 if refused else vote.seq)
+
+    def _close_poll(self, requester: Requester, command: Command) -> WriteOutcome:
+        closing, channel = PollClosing.unpack(command.payload), command.target
+        if not self._has_post(channel, closing.seq):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        is_author = self._posts[channel][closing.seq - 1].user == requester.user
+        if not (is_author or self.accounts.moderates(requester, channel)):
+            return WriteOutcome(Code.FORBIDDEN)
+        refused = self.threads.close_poll((channel, closing.seq), reopens=closing.reopens)
+        return WriteOutcome(refused, seq=0 if refused else closing.seq)
 
     def _open_group(self, requester: Requester, command: Command) -> WriteOutcome:
         accounts, members = self.accounts, {requester.user, *GroupMembers.unpack(command.payload).others}
@@ -924,6 +966,7 @@ class BoardModel:
             self._drop_dependents(change.subject, range(self._removed_through(change.subject) + 1))
         elif change.setting == "senha":
             self.threads.forget_user(change.subject)
+            self._waiting.forget_user(change.subject)
         self._delete_abandoned_groups()
         return WriteOutcome()
 
@@ -944,6 +987,7 @@ class BoardModel:
         last = len(self._posts[channel])
         self.accounts.remove_channel(channel)
         self._reports.forget_channel(channel)
+        self._waiting.forget_channel(channel)
         self.accounts.values |= {("removido", channel, ""): True, ("apagado_ate", channel, ""): last}
         self._drop_dependents(channel, range(last + 1))
 

@@ -11,7 +11,7 @@ from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.joining import JoinLinkChange
-from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.marks import Pin, PollClosing, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit
 from bulletin.core.board.handlers.spaces import RosterChange
 from bulletin.core.board.handlers.threads import ThreadFlag
@@ -27,6 +27,7 @@ _ABOUT_A_POST: Final[dict[int, Any]] = {
     CommandKind.RESOLVE: ThreadFlag,
     CommandKind.ACCEPT: ThreadFlag,
     CommandKind.KEEP_WAITING: ThreadFlag,
+    CommandKind.CLOSE_POLL: PollClosing,
 }
 
 
@@ -69,7 +70,9 @@ class Contact:
 
     def _forbids_amendment(self, command: Command) -> bool:
         change = _ABOUT_A_POST[command.kind].unpack(command.payload)
-        takes_back = not command.message if command.kind == CommandKind.EDIT else change.removes
+        takes_back = (
+            not command.message if command.kind == CommandKind.EDIT else getattr(change, "removes", False)
+        )
         if takes_back:
             return False
         if getattr(change, "inbox", False):

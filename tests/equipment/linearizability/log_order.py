@@ -22,8 +22,10 @@ from bulletin.core.log.interface import index_of
 from bulletin.core.operations.anonymous import AskerRevealed
 from bulletin.core.operations.basics import EditPost, History, PasswordLogin, React
 from bulletin.core.operations.channels import PinPost
+from bulletin.core.operations.later_replies import Scheduled
 from bulletin.core.operations.people import DeleteRecent, LinkLogin
 from bulletin.core.operations.people_replies import GroupOpened, LinkCreated, PostsDeleted
+from bulletin.core.operations.polls import ClosePoll
 from bulletin.core.operations.replies import (
     Amended,
     ChannelCreated,
@@ -117,7 +119,7 @@ _STATE_CODES: Final = {
 }
 """Error codes that only the state machine produces, so a write refused with one must be in the log."""
 
-_ABOUT_A_POST: Final = (EditPost, React, PinPost, FollowThread, ResolveThread, ReportPost)
+_ABOUT_A_POST: Final = (EditPost, React, PinPost, FollowThread, ResolveThread, ReportPost, ClosePoll)
 """The writes for which the server first reads a post, and which it refuses if that is missing."""
 
 _PERMISSION_CODES: Final = {Code.NOT_AUTHORIZED, Code.FORBIDDEN}
@@ -413,7 +415,7 @@ class _Replay:
 
 def _is_server_issued(command: RequestContent) -> bool:
     """Return whether servers issue this command without a client, as they do to remove old posts."""
-    if command[0] == CommandKind.DELETE_BATCH:
+    if command[0] in (CommandKind.DELETE_BATCH, CommandKind.DELIVER, CommandKind.REPORT_UNSENT):
         return True
     return isinstance(command[-1], SettingChange) and command[-1].setting in ("apagado_ate", "data_confiavel")
 
@@ -463,8 +465,9 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
         case AskerRevealed(asker):
             # A retry finds the record gone if the thread has expired since.
             return None if asker in (outcome.asker, ERASED_NAME) else f"got {asker}, expected {outcome.asker}"
-        case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
-            return None
+        case Noted() | WebhookCreated() | LinkCreated() | Scheduled() if not outcome.seq:
+            number = answer.number if isinstance(answer, Scheduled) else outcome.clock
+            return None if number == outcome.clock else f"got number {number}, expected {outcome.clock}"
         case Posted(reply_id, seq, receipt) if outcome.seq:
             actual = (reply_id, seq, receipt.index)
             expected = (id_, outcome.seq, index_of(position))

@@ -1,5 +1,6 @@
 """States which command each request becomes, so that the calls of clients can be found in the log."""
 
+from time import gmtime, strftime
 from typing import Any, TypeAlias
 
 import attrs
@@ -12,9 +13,10 @@ from bulletin.core.board.handlers.anonymous_posts import AnonymousPost, AskerLoo
 from bulletin.core.board.handlers.bulk_deletion import RecentPosts
 from bulletin.core.board.handlers.group_conversations import GroupMembers
 from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
-from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.marks import Pin, PollClosing, Reaction, Vote
 from bulletin.core.board.handlers.posts import PostEdit, PostExtras
 from bulletin.core.board.handlers.reports import ReportedPost, Verdict
+from bulletin.core.board.handlers.scheduling import NewWaitingPost, WaitingNumber, WaitingPostChange
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.board.handlers.sso import ProviderChange, TerminalToken
 from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
@@ -25,8 +27,9 @@ from bulletin.core.operations.anonymous import AskAnonymously, RevealAsker
 from bulletin.core.operations.basics import CreateChannel, EditPost, Login, Publish, React, Send
 from bulletin.core.operations.channels import PinPost
 from bulletin.core.operations.files import CancelUpload, Upload
+from bulletin.core.operations.later import ReschedulePost, SchedulePost, SendScheduled, UnschedulePost
 from bulletin.core.operations.people import CreateLink, DeleteRecent, OpenGroup, RevokeLink
-from bulletin.core.operations.polls import CastVote, CreatePoll
+from bulletin.core.operations.polls import CastVote, ClosePoll, CreatePoll
 from bulletin.core.operations.reports import CloseReport, ReportPost
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.spaces import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
@@ -181,7 +184,29 @@ def _content_of_conversation_request(request: Write) -> RequestContent:
             return CommandKind.CLOSE_REPORT, user, "", "", Verdict(report, deletes).pack()
         case DeleteRecent(user, author):
             return CommandKind.DELETE_RECENT, user, "", "", RecentPosts(author).pack()
+    return _content_of_later_request(request)
+
+
+def _content_of_later_request(request: Write) -> RequestContent:
+    """Cover what the simulated clients send: no files, and only the zone UTC."""
+    match request:
+        case ClosePoll(user, channel, seq, reopens):
+            return CommandKind.CLOSE_POLL, user, channel, "", PollClosing(seq, reopens).pack()
+        case SchedulePost(user, channel, receiver, message, at, is_weekly, reply=reply):
+            new = NewWaitingPost(not channel, at, _weekly_time(at) if is_weekly else "", "", reply)
+            return CommandKind.SCHEDULE, user, channel or receiver, message, new.pack()
+        case ReschedulePost(user, number, message, at):
+            change = WaitingPostChange(number, at, None, _weekly_time(at) if at else "")
+            return CommandKind.RESCHEDULE, user, "", message, change.pack()
+        case UnschedulePost(user, number):
+            return CommandKind.UNSCHEDULE, user, "", "", WaitingNumber(number).pack()
+        case SendScheduled(user, number):
+            return CommandKind.SEND_SCHEDULED, user, "", "", WaitingNumber(number).pack()
     return _content_of_space_request(request)
+
+
+def _weekly_time(at: float) -> str:
+    return strftime("%u %H:%M:%S UTC", gmtime(round(at, 6)))
 
 
 def _content_of_space_request(request: Write) -> RequestContent:

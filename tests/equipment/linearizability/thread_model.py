@@ -30,13 +30,16 @@ class _ModelPoll:
     text: str
     multiple: bool
     votes: dict[str, tuple[int, ...]] = attrs.Factory(dict)
+    is_closed: bool = False
 
     def shown(self) -> Poll:
         question, *lines = self.text.split("\n")
         options = {number: line.removeprefix(f"{number}. ") for number, line in enumerate(lines, 1)}
         counts = tuple(sum(number in vote for vote in self.votes.values()) for number in options)
         votes = tuple(sorted(self.votes.items()))
-        return Poll(question, tuple(options.values()), self.multiple, counts, len(votes), votes)
+        return Poll(
+            question, tuple(options.values()), self.multiple, counts, len(votes), votes, self.is_closed
+        )
 
 
 @attrs.define(eq=False)
@@ -103,12 +106,20 @@ class Threads:
         poll = self._polls.get(post)
         if poll is None:
             return Code.NO_SUCH_POST
+        if poll.is_closed:
+            return Code.FORBIDDEN
         options = range(1, poll.text.count("\n") + 1)
         if not set(choices) <= set(options) or (len(choices) > 1 and not poll.multiple):
             return Code.INVALID_FIELD
         poll.votes.pop(user, None)
         if choices:
             poll.votes[user] = tuple(choices)
+        return None
+
+    def close_poll(self, post: Place, *, reopens: bool) -> Code | None:
+        if post not in self._polls:
+            return Code.NO_SUCH_POST
+        self._polls[post].is_closed = not reopens
         return None
 
     def marks_of(self, post: Place) -> Marks:

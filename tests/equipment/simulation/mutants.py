@@ -18,7 +18,7 @@ from bulletin.core.board.access import permissions
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod, Command, Findings
 from bulletin.core.board.dedup import DedupWindow
-from bulletin.core.board.handlers import joining, posts
+from bulletin.core.board.handlers import joining, posts, scheduling
 from bulletin.core.board.model import Post
 from bulletin.core.board.retries import Retries
 from bulletin.core.board.settings import OWNER, VOTE
@@ -507,6 +507,7 @@ BOARD_BUGS: Final = (
         _collect_without_barrier,
         "board",
     ),
+    Bug("W1", "a scheduled post is lost when it is due", scheduling, "_send", lambda *_: None, "board"),
     Bug("F4", "a server gets a vote before it has the files", Census, "allows", lambda *_: True, "board"),
 )
 

@@ -20,6 +20,7 @@ when it exits. The modules::
     workload, recording                runs the clients; all that they sent and saw
     writer, reader, subscriber         clients that post, read the history, and follow it
     registrar                          clients that race to create users and channels
+    scheduler                          a client that schedules posts, and the check of their fates
     nemesis, faults/                   chooses the faults; their kinds
     monitor, machine_lag               watch the roles, and the machine
     final_checks                       checks the recording

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from random import Random
 from subprocess import TimeoutExpired
@@ -27,6 +28,7 @@ from tests.equipment.torture.nemesis import Nemesis
 from tests.equipment.torture.network import NamespaceNetwork
 from tests.equipment.torture.reader import UnreadableError, read_full_history, read_full_listing
 from tests.equipment.torture.recording import Recording
+from tests.equipment.torture.scheduler import Fates, check_fates
 from tests.equipment.torture.waiting import WaitTimeoutError, until
 from tests.equipment.torture.workload import JOIN_TIMEOUT_SECONDS, Workload, WorkloadError
 
@@ -105,6 +107,7 @@ class Campaign:
         self.workload: Workload | None = None
         self._names: dict[StreamKind, list[str]] = {}
         """The final listings of users and channels."""
+        self._fates = Fates((), (), 0)
         self._disks_read = 0
         self._check_seconds = 0.0
 
@@ -164,6 +167,7 @@ class Campaign:
             readers=2,
             registrars=2,
             subscribers=2,
+            schedules=True,
             resend_after=1.5,
             timeout=8.0,
             rate=self._rate,
@@ -178,6 +182,10 @@ class Campaign:
         if nemesis.has_violation:
             return []
         board.wait_ready()
+        scheduler = workload.scheduler
+        assert scheduler is not None
+        is_settled = partial(scheduler.is_settled, workload.setup)
+        until(is_settled, "all scheduled posts are sent or stopped", SETTLE_TIMEOUT_SECONDS, every=0.5)
         stored = read_full_history(workload.setup, workload.streams, 30.0)
         self._names = {
             operations.kind: read_full_listing(workload.setup, operations, 30.0)
@@ -188,6 +196,8 @@ class Campaign:
         until(
             self.monitor.has_converged, "all servers have the same state", SETTLE_TIMEOUT_SECONDS, every=0.5
         )
+        self._fates = scheduler.read_fates(workload.setup)
+        self.context.violations += check_fates(scheduler.accepted, self._fates)
         for name, status in board.stop().items():
             if status:
                 self.context.violations.append(f"{name} exited with status {status} on shutdown")
@@ -208,9 +218,10 @@ class Campaign:
             disks = final_checks.check_disks(self.board, record.receipts, record.changes)
             self._disks_read = disks.read
             violations += [*map(str, anomalies), *final_checks.check_pages(record, stored), *disks.violations]
-            if disks.posts != len(stored):
+            posts = len(stored) + len(self._fates.sent) + self._fates.notes
+            if disks.posts != posts:
                 violations.append(
-                    f"the history has {len(stored)} posts, but the first server's disk has {disks.posts}"
+                    f"the history has {posts} posts, but the first server's disk has {disks.posts}"
                 )
         elif not violations:
             violations.append("nothing was written")
@@ -250,6 +261,8 @@ class Campaign:
             "kinds": {kind: count for kind, count in self.nemesis.counts.items() if count},
             "posts": len(record.receipts),
             "stored": len(stored),
+            "sent_later": len(self._fates.sent),
+            "stopped_later": sum(bool(post.get("stopped")) for post in self._fates.waiting),
             "changes": len(record.changes),
             "reads": len(record.reads),
             "pages": record.pages,

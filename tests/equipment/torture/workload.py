@@ -10,7 +10,7 @@ import zmq
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from tests.equipment.linearizability.streams import StoredPost
-from tests.equipment.torture import registrar
+from tests.equipment.torture import registrar, scheduler
 from tests.equipment.torture.cluster import ProcessCluster
 from tests.equipment.torture.raw_client import RawClient, Reply
 from tests.equipment.torture.reader import HistoryReader
@@ -42,6 +42,7 @@ class Workload:
     :param readers: the number of history readers. Every second one retries after a second.
     :param registrars: the number of clients that create and list users and channels.
     :param subscribers: the number of subscribers. Every second one reconnects periodically.
+    :param schedules: whether a client schedules posts.
     :param resend_after: the seconds after which every second client retries a request, or None for no
         retries.
     :param timeout: the seconds that clients wait for a reply.
@@ -57,6 +58,7 @@ class Workload:
         owners: int = 0,
         registrars: int = 0,
         subscribers: int = 0,
+        schedules: bool = False,
         resend_after: float | None = None,
         timeout: float = 5.0,
         rate: float = 1000.0,
@@ -114,6 +116,7 @@ class Workload:
                 for number in range(registrars)
             ),
         ]
+        self.scheduler = self._add_scheduler(resend_after, timeout) if schedules else None
         self.subscribers = [
             Subscriber(
                 self.record,
@@ -125,6 +128,13 @@ class Workload:
             )
             for number in range(subscribers)
         ]
+
+    def _add_scheduler(self, resend_after: float | None, timeout: float) -> scheduler.Scheduler:
+        login = self._set_up(registrar.USERS, scheduler.USER, senha=scheduler.USER)
+        client = scheduler.Scheduler(self.record, self._caller(0, resend_after), login, timeout)
+        self._set_up(registrar.CHANNELS, scheduler.CHANNEL, **client.credentials)
+        self.clients.append(client)
+        return client
 
     def _set_up(self, operations: NameOperations, name: str, **fields: str) -> Reply:
         invoked = monotonic()

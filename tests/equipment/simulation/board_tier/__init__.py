@@ -8,6 +8,7 @@
     conversation_workload, people_workload    threads, polls and groups; links, removals, names and pins
     report_workload, space_workload           reports of posts; spaces
     guest_workload                            guests
+    later_workload                            scheduled posts, and the check that each appears once
     intruders                                 malicious users, and the checks that they gain nothing
     faults                                    the faults of this tier
     safety, liveness, files                   the checks of safety, of progress, and of attachments

@@ -14,6 +14,7 @@ from tests.equipment.simulation.board_tier.intruders import (
     MaliciousMember,
     MaliciousVisitor,
 )
+from tests.equipment.simulation.board_tier.later_workload import LaterClient
 from tests.equipment.simulation.board_tier.options import BoardOptions
 from tests.equipment.simulation.board_tier.roles import SimulatedBroker, SimulatedReference, SimulatedServer
 from tests.equipment.simulation.board_tier.space_workload import SpaceClient
@@ -87,6 +88,7 @@ class BoardCluster(Run):
         self.clients += self.intruders + make(SpaceClient, options.has_spaces, 2 * options.loops)
         self.clients += make(SsoClient, options.has_sso, 2 * options.loops)
         self.clients += make(GuestClient, options.has_guests, 2 * options.loops)
+        self.clients += make(LaterClient, options.has_later, options.loops)
         self.groups: list[str] = []
         self.is_load_running = True
         self.calls: list[Call] = []

@@ -3,7 +3,9 @@
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from bulletin.core.board.commands import AuthMethod, decode
+import attrs
+
+from bulletin.core.board.commands import AuthMethod, decode, encode
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import ADMINISTRATOR, BANNED, MUTED, OWNER, PRIVATE, REMOVED, ROLE
@@ -244,7 +246,9 @@ def check_non_interference(log: Sequence[tuple[int, bytes]], document: Bootstrap
             AuthMethod.INVALID_TOKEN,
         )
         if not (answer.code and is_outsider):
-            other = purged.apply(position, 1, encoded).answer
+            # Refused commands take clocks too, and a scheduled post's number is its clock.
+            clock = command.clock if answer.code else answer.clock
+            other = purged.apply(position, 1, encode(attrs.evolve(command, clock=clock))).answer
             assert (answer.code, answer.number, answer.flag) == (other.code, other.number, other.flag), (
                 f"S18: refused requests changed the result of {command.id} by {command.user} from "
                 f"{other.code or 'success'} to {answer.code or 'success'}"

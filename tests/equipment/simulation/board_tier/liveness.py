@@ -90,6 +90,8 @@ def check_recovery(cluster: BoardCluster) -> None:
     probe = cluster.auditor.ask(Login("sonda"))
     cluster.wait_until(lambda: probe.outcome, 6.0, "L5: the probe got no reply")
     assert isinstance(probe.outcome, LoggedIn), f"L2: the probe failed: {probe.outcome}"
+    message = "L8: a scheduled post was neither sent nor reported as stopped"
+    cluster.wait_until(partial(_are_scheduled_posts_settled, cluster), 20.0, message)
     cluster.wait_until(partial(_has_converged, cluster), 20.0, "L3: the servers did not converge")
     cluster.wait_until(partial(_have_readers_caught_up, cluster), 30.0, "S14: a reader did not catch up")
 
@@ -111,6 +113,14 @@ def _lift_restrictions(cluster: BoardCluster) -> bool:
         and (call.outcome.code is Code.NO_LEADER or call.outcome.reason in overtaken)
         for call in opened
     )
+
+
+def _are_scheduled_posts_settled(cluster: BoardCluster) -> bool:
+    if (leader := cluster.leader()) is None:
+        return False
+    posts = (post for _, _, post in leader.replica.board.settings.waiting.all())
+    tomorrow = cluster.now().wall + 86_400
+    return all(not post.is_untold and (post.is_stopped or post.due > tomorrow) for post in posts)
 
 
 def _has_converged(cluster: BoardCluster) -> bool:

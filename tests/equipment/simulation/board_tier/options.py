@@ -52,6 +52,9 @@ GUESTS_SHARE: Final = 0.5
 SSO_SHARE: Final = 0.5
 """The fraction of the runs without any of these that have a client which uses single sign-on."""
 
+LATER_SHARE: Final = 0.25
+"""The fraction of all runs that have a client which schedules posts."""
+
 REQUIRED_EVENTS: Final = (
     "calls",
     "attacks",
@@ -76,6 +79,8 @@ REQUIRED_EVENTS: Final = (
     "reported",
     "report_closed",
     "sso_replayed",
+    "sent_later",
+    "stopped_later",
 )
 """Events that must occur in a campaign."""
 
@@ -97,6 +102,7 @@ class BoardOptions:
     :param has_spaces: see :data:`SPACES_SHARE`.
     :param has_guests: see :data:`GUESTS_SHARE`.
     :param has_sso: see :data:`SSO_SHARE`.
+    :param has_later: see :data:`LATER_SHARE`.
     :param skip: the sequence numbers of injections to leave out.
     """
 
@@ -114,6 +120,7 @@ class BoardOptions:
     has_spaces: bool = False
     has_guests: bool = False
     has_sso: bool = False
+    has_later: bool = False
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -143,6 +150,7 @@ class BoardOptions:
             has_spaces=has_spaces,
             has_guests=has_spaces and rng.random() < GUESTS_SHARE,
             has_sso=has_sso,
+            has_later=rng.random() < LATER_SHARE,
         )
 
     def __str__(self) -> str:

@@ -25,6 +25,7 @@ from tests.equipment.linearizability.log_order import ReadCall, WriteCall, check
 from tests.equipment.simulation.board_tier.clients import Call
 from tests.equipment.simulation.board_tier.cluster import BoardCluster
 from tests.equipment.simulation.board_tier.intruders import check_non_interference
+from tests.equipment.simulation.board_tier.later_workload import check_each_appears_once
 from tests.equipment.simulation.board_tier.roles import SimulatedServer
 from tests.equipment.simulation.board_tier.space_workload import check_no_post_leaked
 
@@ -91,6 +92,9 @@ class BoardSafety:
         for intruder in self._cluster.intruders:
             intruder.check_replays(log, document)
             intruder.check_groups_are_hidden()
+        if self._cluster.options.has_later:
+            for fate, count in check_each_appears_once(log, document, self._cluster.calls).items():
+                self._cluster.count_event(fate, count)
         writes = _merge_writes(self._cluster.calls)
         if self._cluster.options.has_spaces:
             timed = ((self._applied_at[index_of(at)], with_text(decode(each), writes)) for at, each in log)
