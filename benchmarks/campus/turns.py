@@ -53,11 +53,11 @@ class ProbedBoard:
         self.population = Population.load(cluster.folder)
         self._turns_read = 0
 
-    def ask(self, operation: str, user: str = ADMINISTRATOR, **fields):
+    def ask(self, operation: str, user: str = ADMINISTRATOR, client: RawClient | None = None, **fields):
         """Send a request, and retry it through the elections that a stall may cause."""
         fields |= {"user": user, "token": self.population.token(user), "id": os.urandom(12).hex()}
         deadline = time.monotonic() + TIMEOUT_SECONDS
-        while "tente_em" in (reply := self._client.call(operation, fields, TIMEOUT_SECONDS)):
+        while "tente_em" in (reply := (client or self._client).call(operation, fields, TIMEOUT_SECONDS)):
             assert time.monotonic() < deadline, reply
             time.sleep(0.5)
         assert "erro" not in reply, (operation, reply)
