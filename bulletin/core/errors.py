@@ -884,12 +884,15 @@ _LIMITS: Final = {
 _SUBJECT_BY_FIELD: Final[dict[str | None, Subject]] = {
     "id": Subject.ID,
     **dict.fromkeys(("message", "content", "texto", "text"), Subject.TEXT),
-    **dict.fromkeys(("name", "nome", "qual", "which"), Subject.NAME),
+    **dict.fromkeys(("razao", "reason", "codigo", "code"), Subject.TEXT),
+    **dict.fromkeys(("name", "nome", "qual", "which", "espaco", "space"), Subject.NAME),
+    **dict.fromkeys(("titulo", "title"), Subject.TITLE),
     **dict.fromkeys(("user", "src", "from", "com", "with"), Subject.USER),
     **dict.fromkeys(("receptor", "dst", "to"), Subject.RECEIVER),
     **dict.fromkeys(("canal", "channel"), Subject.CHANNEL),
     **dict.fromkeys(("aparelho", "device"), Subject.DEVICE),
     **dict.fromkeys(("senha", "password", "nova", "new_password"), Subject.PASSWORD),
+    **dict.fromkeys(("senha_desvincular", "unlink_password"), Subject.PASSWORD),
     **dict.fromkeys(("convite", "invite"), Subject.INVITE),
 }
 
