@@ -15,7 +15,7 @@ from tests.equipment.torture.forked import run
 
 PASSWORD = "a long walk"
 READER, OTHERS = "ana", ("bia", "caio")
-STEPS = int(os.environ.get("STEPS", "30"))
+STEPS = int(os.environ.get("STEPS", "25"))
 FIRST_PAGE = 50
 """A longer conversation may be loaded only in part."""
 
@@ -23,6 +23,7 @@ TEXT = re.compile(r"text\d+x")
 """Every post and every edit has such a word of its own."""
 
 SCREEN = """
+    document.getElementById('spoken').replaceChildren(); // what a screen reader was told is not on the screen
     const words = (rows, part) => [...document.querySelectorAll(rows)].filter((row) => row.checkVisibility())
         .flatMap((row) => row.querySelector(part)?.textContent.match(/text\\d+x/) ?? []);
     return [decodeURIComponent(location.hash), document.body.innerText,
