@@ -21,6 +21,8 @@ export const fullProfile = (person) => ({
   muted_until: person.muted_until ?? 0,
   owner: person.owner ?? '',
   may_invite: person.may_invite ?? false,
+  guest: person.guest ?? false,
+  guest_until: person.guest_until ?? 0,
 });
 
 export class Directory {
