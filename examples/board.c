@@ -51,6 +51,13 @@ static json_t *ask(const char *service, json_int_t last) {
     return json_object_get(json_object_get(reply, "data"), "messages");
 }
 
+/* Wait for a post, or for 5 s. Beacons and wake-ups count at most once a second, since most concern others. */
+static void wait_for_news(void *proxy) {
+    char topic = 0; /* its first byte */
+    for (time_t since = time(NULL); !topic && time(NULL) == since; zmq_recv(proxy, NULL, 0, 0))
+        if (zmq_recv(proxy, &topic, 1, 0) < 0) return;
+}
+
 int main(int argc, char **argv) {
     memcpy(args, argv, sizeof *argv * (argc < 6 ? argc : 6));
     context = zmq_ctx_new(), broker = connect_to(ZMQ_REQ, args[4]);
@@ -58,7 +65,7 @@ int main(int argc, char **argv) {
     zmq_setsockopt(proxy, ZMQ_SUBSCRIBE, args[2], strlen(args[2]));
     zmq_setsockopt(proxy, ZMQ_SUBSCRIBE, "\0heads", 6); /* a post that not everybody may read causes only a wake-up */
     ask("login", 0), ask("channel", 0), ask("publish", 0);
-    for (json_int_t last = 0, clock;; zmq_recv(proxy, NULL, 0, 0)) { /* after a publication, or 5 s */
+    for (json_int_t last = 0, clock;; wait_for_news(proxy)) {
         json_t *posts = ask("history", last), *post;
         const char *user, *text;
         for (size_t i = 0; (post = json_array_get(posts, i)); i++) {

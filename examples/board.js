@@ -67,7 +67,7 @@ async function main() {
       const [topic, body] = await proxy.receive().catch(() => []);
       if (topic?.toString() === channel) complete = show(decode(body)); // "geral2" comes to "geral", too
       const wakeUp = topic?.toString() === "\0heads" && decode(body).data.users.servers;
-      if (wakeUp && wakeUp !== woken) [complete, woken] = [false, wakeUp];
+      if (wakeUp && wakeUp !== woken && Date.now() > checked + 1000) [complete, woken] = [false, wakeUp]; // beacons repeat a skipped one
     }
   }
 }

@@ -75,6 +75,6 @@ while True:
         topic, body = proxy.recv_multipart()
         if topic == channel.encode():  # topics match by prefix
             complete = show(msgpack.unpackb(body))
-        elif topic == b"\0heads":
+        elif topic == b"\0heads" and time.monotonic() > checked + 1:  # beacons repeat a skipped wake-up
             wake_up = msgpack.unpackb(body)["data"]["users"].get("servers", woken)
             complete, woken = wake_up == woken, wake_up

@@ -58,5 +58,9 @@ for ((last = 0; ; )); do
         printf '#%s %s: %b (clock %s)\n' "$last" "$(field user "$post")" "$(field message "$post")" "$clock_of_post" || exit
     done < <(sed 's/[[,]{\("[a-z]*":\)/\n{\1/g; s/}],\("[a-z]*":\)/}\n\1/' <<< "$reply" | grep '"seq":')
     [[ $reply == *'"mais":true'* ]] && continue
-    if read -r -N 1 -t 2 -u 3; then timeout 0.1 cat <&3 > /dev/null; elif (($? == 1)); then subscribe; fi # a bell, or the end
+    for ((since = SECONDS; SECONDS == since; )); do # what doesn't name the channel counts at most once a second
+        if read -r -N 1 -t 2 -u 3; then # a bell
+            [[ $(timeout 0.1 cat <&3 | tr -d '\0') == *"$channel"* ]] && break
+        elif (($? == 1)); then subscribe; fi # the end
+    done
 done

@@ -16,7 +16,7 @@ type fields = map[string]any
 
 var clock float64 // Lamport's: one more before each request, and never less than a clock that was received
 var args = [5]string{"ana", "geral", "Bom dia!", "tcp://127.0.0.1:5555", "tcp://127.0.0.1:5558"}
-var broker *zmq.Socket
+var broker, proxy *zmq.Socket
 
 func connect(kind zmq.Type, endpoints string) *zmq.Socket {
 	socket, _ := zmq.NewSocket(kind)
@@ -60,20 +60,21 @@ func ask(service string, data fields) (reply fields) {
 
 func main() {
 	copy(args[:], os.Args[1:])
-	broker = connect(zmq.REQ, args[3])
-	proxy := connect(zmq.SUB, args[4])
+	broker, proxy = connect(zmq.REQ, args[3]), connect(zmq.SUB, args[4])
 	proxy.SetSubscribe(args[1])
 	proxy.SetSubscribe("\x00heads") // a post that not everybody may read causes only a wake-up
 	ask("login", fields{"user": args[0]})
 	ask("channel", fields{"channel": args[1], "user": args[0]})
 	ask("publish", fields{"user": args[0], "channel": args[1], "message": args[2]})
-	for wanted := 1; ; {
-		for _, post := range ask("history", fields{"channel": args[1], "desde": wanted - 1, "limite": 500})["messages"].([]any) {
+	for last := 0; ; {
+		for _, post := range ask("history", fields{"channel": args[1], "desde": last, "limite": 500})["messages"].([]any) {
 			post := post.(fields)
-			wanted = int(post["seq"].(float64)) // the oldest posts may be gone
-			fmt.Printf("#%d %s: %s (clock %.0f)\n", wanted, post["user"], post["message"], post["clock"])
-			wanted++
+			last = int(post["seq"].(float64)) // the oldest posts may be gone
+			fmt.Printf("#%d %s: %s (clock %.0f)\n", last, post["user"], post["message"], post["clock"])
 		}
-		proxy.RecvMessageBytes(0) // after a publication, or 5 s without one, ask the history again
+		for since, waits := time.Now(), true; waits; { // until a post comes, or nothing for 5 s
+			frames, err := proxy.RecvMessageBytes(0)
+			waits = err == nil && frames[0][0] == 0 && time.Since(since) < time.Second // beacons count at most once a second
+		}
 	}
 }

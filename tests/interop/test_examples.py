@@ -4,8 +4,10 @@ An example whose toolchain or libraries are missing is skipped, with a hint on w
 """
 
 import contextlib
+import itertools
 import json
 import signal
+import statistics
 import time
 from typing import ClassVar
 
@@ -188,8 +190,8 @@ class _ExampleTestsMixin:
 
     command: ClassVar
 
-    def start(self, user: str, channel: str, text: str, proxy: str | None = None) -> RunningProgram:
-        endpoints = [self.board.broker_endpoint, proxy or self.board.proxy_endpoint]
+    def start(self, user: str, channel: str, text: str, proxy: str = "", broker: str = "") -> RunningProgram:
+        endpoints = [broker or self.board.broker_endpoint, proxy or self.board.proxy_endpoint]
         running = RunningProgram([*type(self).command(), user, channel, text, *endpoints], EXAMPLES)
         self.addCleanup(running.end)
         return running
@@ -237,21 +239,25 @@ class _ExampleTestsMixin:
         expected = [f"#{i['seq']} {i['user']}: {i['message']} (clock {i['clock']})" for i in items]
         self.assertEqual(running.lines, expected)
 
-    def test_example_fetches_after_a_wake_up(self):
-        client, channel, proxy = self.client(), unique_name("canal"), FakeProxy(self.context)
-        running = self.start(unique_name("ana"), channel, "um", proxy.endpoint)
-        proxy.wait_for_subscription("\0heads")
-        running.wait_for("#1 ")
-        delays = []
-        for seq in range(2, 6):
-            self.post(client, channel, "oi")
-            proxy.publish(
-                "\0heads", {"service": "heads", "data": {"channels": {}, "users": {"servers": seq}}}
-            )
-            started = time.monotonic()
-            running.wait_for(f"#{seq} ")
-            delays.append(time.monotonic() - started)
-        self.assertLess(sorted(delays)[1], 1.0, "An example polls only every 2 to 5 s.")
+    def test_example_fetches_about_once_a_second_however_many_wake_ups_come(self):
+        proxy, relay = FakeProxy(self.context), RecordingRelay(self.context, self.board.broker_endpoint)
+        relay.dropped_login_reply = relay.deferred_post = True  # no retries
+        self.start(unique_name("ana"), unique_name("canal"), "um", proxy.endpoint, relay.endpoint)
+        fetched_at, deadline = [], time.monotonic() + 2 * TIMEOUT_SECONDS
+        for number in itertools.count(1):
+            heads = {"channels": {}, "users": {"servers": number}}
+            proxy.publish("\0heads", {"service": "heads", "data": heads})
+            zmq.select([relay.front, relay.back], [], [], 0.02)
+            relay.forward()
+            fetches = sum(kind == "request" and sent["service"] == "history" for kind, sent in relay.traffic)
+            if fetches > len(fetched_at):
+                fetched_at.append(time.monotonic())
+            if fetches == 6:
+                break
+            self.assertLess(time.monotonic(), deadline)
+        pause = statistics.median(later - earlier for earlier, later in itertools.pairwise(fetched_at))
+        self.assertGreater(pause, 0.75, "Each private message on the board wakes every client.")
+        self.assertLess(pause, 1.9, "Without wake-ups, an example polls every 2 to 5 s.")
 
     def test_example_prints_the_error_and_exits_when_refused(self):
         name = unique_name("ana")
