@@ -170,8 +170,8 @@ class AccessControlTests(BoardTestCase):
                     "vote": {"seq": 1, "options": [1]},
                     "close_poll": {"seq": 1},
                     "save": {"seq": 1},
-                    "remind": {"seq": 1, "at": 4e9},
-                    "schedule": {"message": "falso", "at": 4e9},
+                    "remind": {"seq": 1, "at": time.time() + 86_400},
+                    "schedule": {"message": "falso", "at": time.time() + 86_400},
                 }.items()
             },
             **dict.fromkeys(("reschedule", "unschedule", "send_scheduled"), ({"user": ana, "number": 1},)),
@@ -255,6 +255,8 @@ class AccessControlTests(BoardTestCase):
         self.call_ok("message", src=self.ana, dst=self.bia, message=TEXT, token=self.tokens[self.ana])
         self.as_ana("set", channel=self.private, setting="fios", value=True)
         self.assertEqual([each["name"] for each in self.as_ana("home")["channels"]], [self.private])
+        self.as_ana("schedule", channel=self.public, message=TEXT, at=time.time() + 86_400)
+        self.as_ana("save", channel=self.private, seq=1)
         attempts = self.attempts()
         self.assertEqual(set(attempts), {operation.names[1] for operation in OPERATIONS_BY_NAME.values()})
         for token in (None, self.revoked, self.tokens[self.caio], "bib_adivinhada"):
@@ -279,6 +281,8 @@ class AccessControlTests(BoardTestCase):
             self.assertIn(reply["erro"], ACCESS_ERRORS)
         elif operation == "home":  # it ignores `user`, and answers for the token's owner
             self.assertEqual((fields["token"], reply["channels"]), (self.tokens[self.caio], []))
+        elif operation in ("later", "saved"):  # so do these
+            self.assertEqual((fields["token"], reply["saved"]), (self.tokens[self.caio], []))
         else:
             self.assertIn(operation, PUBLIC_OPERATIONS)
             self.assertNotIn("ficha", reply.get("settings", {}))

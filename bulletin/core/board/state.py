@@ -1,5 +1,6 @@
 """The streams and settings of a board: what handlers change, and what queries read."""
 
+from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Set as AbstractSet
 from operator import attrgetter
 from typing import Final
@@ -9,7 +10,7 @@ import attrs
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
-from bulletin.core.board.commands import Command
+from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.content.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
@@ -250,3 +251,11 @@ class BoardState:
             post = attrs.evolve(post, corrected_time=command.time)
         self.rows.append(PostRow(stream.number, post))
         return post
+
+
+class CheckedState(BoardState, ABC):
+    """The state that commands are applied to. The checks import the handlers, so a handler reaches them here."""
+
+    @abstractmethod
+    def check(self, command: Command, payload: Payload | None, actor: Actor) -> None:
+        """Refuse a command that its declaration doesn't allow."""

@@ -29,7 +29,7 @@ from bulletin.core.board.access.shares import count_items
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_checks import authenticate, check_command
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, decode_payload
-from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
+from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, Payload, decode
 from bulletin.core.board.failures import CommandFailed, UnknownCommandError, describe_cause
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.handlers import (  # noqa: F401 - importing a module declares its commands
@@ -68,7 +68,7 @@ from bulletin.core.board.results import AtPost, HandlerResult, pack_answer
 from bulletin.core.board.retries import Attempt, Retries
 from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, Row, SettingRow, StoredState, WriteBatch
 from bulletin.core.board.settings import FROZEN_STREAMS, TOKEN
-from bulletin.core.board.state import BoardState
+from bulletin.core.board.state import BoardState, CheckedState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
@@ -100,7 +100,7 @@ def _pack_settings(rows: tuple[Row, ...]) -> bytes:
     return b"".join((_packer.pack_array_header(len(items)), *items))
 
 
-class StateMachine(BoardState):
+class StateMachine(CheckedState):
     """The replicated state and the rules that change it. It never blocks, and is not thread-safe."""
 
     def __init__(self, restored: StoredState, window: int = DEDUP_WINDOW_OPERATIONS) -> None:
@@ -244,6 +244,9 @@ class StateMachine(BoardState):
     def last_position(self) -> int:
         """The log position of the last command since startup, or 0. Only a command changes a live board."""
         return self._position
+
+    def check(self, command: Command, payload: Payload | None, actor: Actor) -> None:
+        check_command(self, command, payload, actor)
 
     def would_execute(self, command: Command, payload: Any, auth: AuthMethod, findings: Findings) -> bool:
         """Return whether a command would now reach its handler, and be neither refused nor a retry."""

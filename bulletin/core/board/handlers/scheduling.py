@@ -17,7 +17,6 @@ import attrs
 from bulletin.core.board.access.permissions import closing_reason, may_read
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.command_checks import check_command
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.posts import PUBLISH, SEND, PostExtras, attach_files, check_new_post
@@ -25,7 +24,7 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import SCHEDULED
-from bulletin.core.board.state import BoardState
+from bulletin.core.board.state import BoardState, CheckedState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB, MIB
 from bulletin.core.value_class import value
@@ -70,8 +69,9 @@ def _check_sendable(board: BoardState, author: Actor, command: Command, post: Wa
     if post.inbox and post.stream == author.user:
         check_new_post(board, author, ordinary, extras)  # Nobody else reads it, so a mute doesn't count.
         return
+    assert isinstance(board, CheckedState)
     try:
-        check_command(board, ordinary, extras, author)
+        board.check(ordinary, extras, author)
     except Refusal as refusal:
         if refusal.reason is Reason.WOULD_REVEAL_ASKER:
             raise attrs.evolve(refusal, reason=Reason.ANONYMOUS_NOT_SCHEDULED) from None

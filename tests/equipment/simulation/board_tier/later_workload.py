@@ -68,17 +68,16 @@ class LaterClient(SimulatedClient):
         polls = (call.outcome for call in reversed(self.completed) if isinstance(call.request, CreatePoll))
         poll = next((posted.seq for posted in polls if isinstance(posted, Posted)), 1)
         streams = (StreamKind.CHANNEL, AGENDA), (StreamKind.INBOX, user)
-        return rng.choice(
-            (
-                CreateChannel(user, AGENDA),
-                SetSetting(user, ARCHIVED, AGENDA, "", rng.choice((True, None, None, None))),
-                SetSetting(user, MUTED, AGENDA, rng.choice(AUTHORS), 0.2),
-                *(History(self._level(), PageQuery(*stream, None, None, None, 20)) for stream in streams),
-                CreatePoll(user, AGENDA, "Quando?", ("hoje", "nunca")),
-                CastVote(user, AGENDA, poll, (rng.choice((1, 2)),)),
-                ClosePoll(user, AGENDA, poll, rng.random() < 0.4),
-            )
+        requests: Sequence[Write | Query] = (
+            CreateChannel(user, AGENDA),
+            SetSetting(user, ARCHIVED, AGENDA, "", rng.choice((True, None, None, None))),
+            SetSetting(user, MUTED, AGENDA, rng.choice(AUTHORS), 0.2),
+            *(History(self._level(), PageQuery(*stream, None, None, None, 20)) for stream in streams),
+            CreatePoll(user, AGENDA, "Quando?", ("hoje", "nunca")),
+            CastVote(user, AGENDA, poll, (rng.choice((1, 2)),)),
+            ClosePoll(user, AGENDA, poll, rng.random() < 0.4),
         )
+        return rng.choice(requests)
 
 
 def check_each_appears_once(
