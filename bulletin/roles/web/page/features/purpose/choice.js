@@ -44,10 +44,12 @@ export function purposeChoice(settings, changed, isSetup = false) {
   /** @type {{proposal: Proposal, box: HTMLInputElement}[]} */
   let offers = [];
   const proposals = element('fieldset', { id: 'proposals', className: 'ticks', hidden: true });
+  const effect = element('small', { role: 'status' });
 
   /** @param {Purpose} purpose */
   const choose = (purpose) => {
     chosen = purpose;
+    effect.textContent = say(`${purpose}Effect`);
     const checked = purpose !== settings.finalidade; // Otherwise an administrator has declined them before.
     offers = proposalsFor(purpose, { ...settings, anuncios: !isSetup }).map((proposal) =>
       ({ proposal, box: element('input', { type: 'checkbox', value: proposal[0], checked }) }));
@@ -59,13 +61,12 @@ export function purposeChoice(settings, changed, isSetup = false) {
   };
   const answers = /** @type {Purpose[]} */ (Object.keys(PROPOSALS)).map((value) => {
     const radio = { type: 'radio', name: 'purpose', value, required: true, checked: value === chosen };
-    return element('label', {}, element('input', { ...radio, onchange: () => choose(value) }),
-      element('span', {}, say(value), element('small', {}, say(`${value}Effect`))));
+    return element('label', {}, element('input', { ...radio, onchange: () => choose(value) }), say(value));
   });
   const legend = element('legend', {}, say('question'));
   if (chosen) choose(chosen);
   return {
-    fields: [element('fieldset', { id: 'purposes', className: 'choice' }, legend, ...answers), proposals],
+    fields: [element('fieldset', { id: 'purposes', className: 'choice' }, legend, ...answers, effect), proposals],
     purpose: () => /** @type {Purpose} */ (chosen),
     accepted: () => new Map(offers.filter(({ box }) => box.checked).map(({ proposal }) => proposal)),
   };
