@@ -64,6 +64,12 @@ _PATH_OR_QUIET_AT: Final = re.compile(
 )
 """Its group is an ``@`` that `quiet` has flagged. That in ``mastodon.social/@bia`` is no mention, and stays intact."""
 
+_BEFORE_HOST: Final = re.compile(r"(?<=@\u2060)(?=[\w-]++(?:\.[\w-]++)++/)")
+"""U+034F goes here. It counts as a letter, so ``@socket.io/adapter`` is still no link after it is defused.
+
+A new link would also move the end of a path, and so expose an ``@`` that was left intact.
+"""
+
 _HARMLESS_OR_SIGN: Final = re.compile(
     rf"[{URL}-{FENCED}][^{END}]*+|(?<=[a-zA-Z0-9])[*_~](?=[a-zA-Z0-9])|(?<!\S)[*_~](?= )|([{re.escape(SIGNS)}])"
 )
@@ -196,7 +202,7 @@ def _defused(text: str) -> str:
     pieces: list[str] = []
     for start, end in prose_pieces(plain) if plain != text else ():
         prose = _PATH_OR_QUIET_AT.sub(lambda at: "@\u2060" if at[1] else at[0], text[start:end])
-        pieces += plain[done:start], prose.replace(_QUIET_AT, "@")
+        pieces += plain[done:start], _BEFORE_HOST.sub("\u034f", prose).replace(_QUIET_AT, "@")
         done = end
     return "".join(pieces) + plain[done:]
 
