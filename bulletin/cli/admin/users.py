@@ -325,8 +325,9 @@ async def _set_random_password(admin: Admin, name: str) -> None:
 
 
 async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
-    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", ""))
+    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", "", name))
     assert isinstance(reply, WebhookList)
+    # A server at level 25 ignores the name.
     return [webhook for webhook in reply.webhooks if webhook.name == name]
 
 

@@ -85,10 +85,14 @@ class CreateWebhook(Write):
 @operation("listar ganchos", "webhooks", result=WebhookList, budget=budgets.NAMES)
 @value
 class ListWebhooks(Query):
-    """A request for a channel's webhooks, or for all webhooks and legacy tokens if ``channel`` is empty."""
+    """A request for a channel's webhooks, or for all webhooks and legacy tokens if ``channel`` is empty.
+
+    :param author: if not empty, only those that post under this name.
+    """
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, OPTIONAL_CHANNEL]
+    author: Annotated[str, Field("autor author", validation.name, "")] = ""
 
 
 @operation("revogar gancho", "revoke_webhook", result=Noted, budget=budgets.WRITE)

@@ -8,6 +8,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board.settings import AUDIT_ENTRY_FIELDS as FIELDS, MUTED, OWNER, ROLE, USER_QUOTA
+from bulletin.core.server.reading import webhook_queries
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import CommandLineError
 from tests.cli.admin.leader_case import LeaderCommandCase
@@ -123,6 +124,7 @@ class AdminCommandTests(LeaderCommandCase):
         self.assertEqual(acts, [("gancho", "alertas"), ("gancho", "antigo")])
 
     def test_users_command_can_mute_a_webhook_and_release_its_name_for_reuse(self):
+        self.patch(webhook_queries, "WEBHOOKS_LISTED_MAX", 1)  # The board's list lacks all but the oldest.
         legacy = self.assert_succeeds("login", user="antigo", password="segredo", device="webhook")["token"]
         tokens = {"alertas": "bib_" + "k" * 32, "bia": "bib_" + "b" * 32}
         for name, key in tokens.items():

@@ -26,11 +26,11 @@ def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
     if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
         raise forbidden(request)
-    return webhooks_in(settings, channel)
+    return webhooks_in(settings, channel, query.author)
 
 
-def webhooks_in(settings: BoardSettings, channel: str) -> WebhookList:
-    """Return a channel's webhooks, or all webhooks and legacy tokens if ``channel`` is empty."""
+def webhooks_in(settings: BoardSettings, channel: str, author: str = "") -> WebhookList:
+    """Return the webhooks that `ListWebhooks` asks for."""
     webhooks = [
         Webhook(id_, place, webhook.name, webhook.creator, webhook.created_at)
         for place in ([channel] if channel else settings.by_subject(WEBHOOK))
@@ -43,6 +43,7 @@ def webhooks_in(settings: BoardSettings, channel: str) -> WebhookList:
             for id_, token in settings.logins.tokens(user).items()
             if token.device == LEGACY_WEBHOOK_DEVICE
         ]
+    webhooks = [webhook for webhook in webhooks if author in {"", webhook.name}]
     webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
     return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
 
