@@ -46,6 +46,9 @@ _VERSION_MISMATCH_CODES: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
 They are treated as temporary errors, because versions differ during an upgrade.
 """
 
+_REMEMBERED_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN, Code.MUTED, Code.SHARE_USED_UP)
+"""Refusals that the board repeats for the same request id, even after their cause is gone."""
+
 _INLINE_BYTES_MAX: Final = 4 * KIB
 """Bodies above this size are converted in a thread, so that they do not block the reactor.
 
@@ -132,12 +135,22 @@ async def _deliver(
         # Request ids are scoped to the name, which several webhooks may share, so include the token.
         id_ = sha256(f"{token} {channel} {key} {number}".encode()).hexdigest() if key else None
         try:
-            await link.ask(PublishByWebhook(name, channel, post), Posted, id=id_, token=token)
+            await _publish(link, PublishByWebhook(name, channel, post), id_, token)
         except Refused as error:
             if error.refusal.code is not Code.ID_REUSED or not sender.event:
                 raise
             return _text_response(200, "ignored")  # The first message with this key had other words.
     return _text_response(200, "ok")
+
+
+async def _publish(link: BoardConnection, post: PublishByWebhook, id_: str | None, token: str) -> None:
+    """Publish a post. After a refusal, somebody removes its cause and redelivers, which must then work."""
+    try:
+        await link.ask(post, Posted, id=id_, token=token)
+    except Refused as error:
+        if id_ is None or error.refusal.code not in _REMEMBERED_CODES:
+            raise
+        await link.ask(post, Posted, token=token)
 
 
 def _sender(request: StreamingRequest) -> _Sender:

@@ -158,6 +158,7 @@ NOISE = (
     github("workflow_run", action="completed", workflow_run=RUN | {"conclusion": "success"}),
     github("workflow_job", action="completed", workflow_job=RUN),
     github("push", **pushed(_TWO, ref="refs/notes/commits")),
+    github("push", **pushed(_TWO, ref=f"refs/heads/gh-readonly-queue/main/pr-7-{OLD}")),
     gitlab("Merge Request", object_attributes=LAB_TOPIC | {"action": "update"}),
     gitlab("Note", object_attributes=NOTE | {"action": "update"}, issue=LAB_TOPIC),
     gitlab("Note", object_attributes=NOTE | {"system": True}, issue=LAB_TOPIC),

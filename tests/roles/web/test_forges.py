@@ -23,6 +23,7 @@ from tests.roles.web.sample_deliveries import (
     NOISE,
     NOTE,
     POSTED,
+    RUN,
     SECRET,
     TOPIC,
     commit,
@@ -45,9 +46,9 @@ class ForgeTests(WebTestCase):
     def setUp(self):
         super().setUp()
         self.patch(webhooks, "deferToThread", maybeDeferred)
-        owner = {"user": "ana", "token": self.board.account("ana"), "channel": "geral"}
-        self.board.do("channel", **owner)
-        self.board.do("create_webhook", **owner, name="code", key=KEY)
+        self.owner = {"user": "ana", "token": self.board.account("ana"), "channel": "geral"}
+        self.board.do("channel", **self.owner)
+        self.board.do("create_webhook", **self.owner, name="code", key=KEY)
 
     def send(self, delivery, path=PATH, encode=json.dumps, **more):
         headers, body = delivery
@@ -101,6 +102,36 @@ class ForgeTests(WebTestCase):
             for id_ in ids:
                 self.post_for(delivery, **{header: id_})
             self.assertEqual(len(self.board.texts()) - before, posts, header)
+
+    def test_refused_delivery_is_posted_when_it_is_redelivered_to_a_reopened_channel(self):
+        archived = {**self.owner, "setting": "arquivado"}
+        self.board.do("set", **archived, value=True)
+        self.assertEqual(self.send(OPENED, X_GitHub_Delivery="1"), (403, b"channel_is_archived"))
+        self.board.do("set", **archived, value=False)
+        self.post_for(OPENED, X_GitHub_Delivery="1")
+        self.assertEqual(len(self.board.texts()), 1)
+
+    def test_failed_run_of_a_fork_is_not_taken_for_one_of_the_repository(self):
+        for owner, branch in (("acme", "main"), ("eve", "eve:main")):
+            run = RUN | {"head_repository": {"full_name": f"{owner}/shop"}}
+            post = self.post_for(github("workflow_run", action="completed", workflow_run=run))
+            self.assertIn(f"failed on `{branch}`", post)
+
+    def test_pasted_pictures_leave_the_quote_to_the_words(self):
+        body = f'<img width="500" alt="a" src="{HUB}/a" />\n![b]({HUB}/b)\nSee 1 < 2 and a[0](x)'
+        post = self.post_for(github("issue_comment", action="created", issue=TOPIC, comment={"body": body}))
+        self.assertTrue(post.endswith("\n> See 1 < 2 and a[0](x)"), post)
+
+    def test_defused_at_sign_begins_no_link_that_could_expose_a_mention(self):
+        for title in (
+            "Bump @socket.io/adapter",
+            "@b.com/b.example/)@all",
+            "@b.com/(http://b)b.example/)@all",
+        ):
+            post = self.post_for(github("issues", action="opened", issue=TOPIC | {"title": title}))
+            links = {span.href for block in blocks(post) for span in spans(block)}
+            self.assertLessEqual(links, {"", f"{HUB}/7", "http://b"})
+            self.assertFalse(find_mentions(post, NameIndex()).everyone, post)
 
     def test_only_the_first_ping_is_posted(self):
         for id_, person in enumerate(("ana", "ana", "bia")):

@@ -21,8 +21,13 @@ _LINE_MAX: Final = 100
 _QUOTE_MAX: Final = 160
 
 _URL: Final = re.compile(r"https?://\S{1,2000}")
-_HIDDEN_IN_COMMENT: Final = re.compile(r"<!--.*?(?:-->|\Z)|^>.*?$", re.DOTALL | re.MULTILINE)
-"""Matches an HTML comment, which a forge doesn't show, and a quoted line, which somebody else wrote."""
+_REF: Final = re.compile("refs/(heads|tags)/(?!gh-readonly-queue/)(.+)")
+"""GitHub's merge queue creates and deletes a branch for each pull request, which is noise."""
+
+_HIDDEN_IN_COMMENT: Final = re.compile(
+    r"<!--.*?(?:-->|\Z)|^>.*?$|<img\s[^<>]*+>|!\[[^\[\]]*+\]\([^()]*+\)", re.DOTALL | re.MULTILINE
+)
+"""Matches what is not the person's words: an HTML comment, a quoted line, and a picture."""
 
 
 class Action(StrEnum):
@@ -102,7 +107,7 @@ def push(delivery: Fields, total: int, url: str) -> Activity | None:
 
     :param total: the number of commits, if the delivery lists only some.
     """
-    ref = re.fullmatch("refs/(heads|tags)/(.+)", delivery.text("ref"))
+    ref = _REF.fullmatch(delivery.text("ref"))
     if ref is None:
         return None
     after, commits = delivery.text("after"), delivery.each("commits")

@@ -53,9 +53,9 @@ def activity(event: str, delivery: Fields) -> Activity | None:
             title = delivery.text("release.name", "release.tag_name")
             return Activity(Action.PUBLISHED, Thing.RELEASE, delivery.text("release.html_url"), title=title)
         case "workflow_run", "completed" if delivery.text("workflow_run.conclusion") in _FAILURES:
-            return _failure(delivery["workflow_run"], delivery.text("workflow_run.name", "workflow.name"))
+            return _failure(delivery, "workflow_run", delivery.text("workflow_run.name", "workflow.name"))
         case "action_run_failure", _:
-            return _failure(delivery["run"], delivery.text("run.workflow_id"))
+            return _failure(delivery, "run", delivery.text("run.workflow_id"))
         case "ping", _:
             url = delivery.text("repository.html_url")
             return Activity(Action.CONNECTED, Thing.WEBHOOK, url, key=f"ping {delivery.text('hook_id')}")
@@ -108,7 +108,11 @@ def _review_key(id_: str) -> str:
     return id_ and f"review {id_}"
 
 
-def _failure(run: Fields, workflow: str) -> Activity:
+def _failure(delivery: Fields, field: str, workflow: str) -> Activity:
+    run = delivery[field]
     number, branch = run.text("run_number", "index_in_repo"), run.text("head_branch", "prettyref")
     branch = branch or run.text("head_sha", "commit_sha")[:7]
+    source = run.text("head_repository.full_name")
+    if source not in {"", delivery.text("repository.full_name")}:  # Anybody's fork has a main branch too.
+        branch = f"{source.partition('/')[0]}:{branch}"
     return Activity(Action.FAILED, Thing.RUN, run.text("html_url"), number, workflow, branch=branch)
