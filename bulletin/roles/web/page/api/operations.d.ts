@@ -959,7 +959,8 @@ declare namespace Requests {
   type Webhooks =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
-    & May<'canal' | 'channel' | 'name', string>;
+    & May<'canal' | 'channel' | 'name', string>
+    & May<'autor' | 'author', string>;
 }
 
 /** A field is optional if a reply omits its default. An older server also omits the fields that it lacks. */
