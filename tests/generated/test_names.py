@@ -5,6 +5,7 @@ So a name that is cut at a blank, folded, or taken for a longer one shows here, 
 
 import re
 from functools import cache
+from urllib.parse import unquote
 
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
@@ -29,7 +30,7 @@ _ADVICE = (
 
 @cache
 def _comparable_text(text):
-    return with_awkward_names(_DERIVED.sub("(derived)", text))
+    return with_awkward_names(_DERIVED.sub("(derived)", unquote(text)))  # A reminder has a link.
 
 
 def comparable(value):
