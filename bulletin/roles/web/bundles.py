@@ -4,8 +4,10 @@ Over HTTP/1.1 a browser fetches six files per round trip, so a hundred modules t
 if they are compressed and preloaded. The sources stay ordinary ES modules, and are also served as they are.
 
 In a bundle, each module is a function that returns its exports to a registry, in dependency order. That supports
-named imports, ``export`` before ``const``, ``class`` or ``function``, and ``import()`` with a literal path.
-``import.meta`` would describe the bundle.
+relative, named imports without cycles, ``export`` before a single ``const``, ``class`` or ``function``, and
+``import()`` with a literal path. ``import.meta`` would describe the bundle.
+
+In a stack trace, the nearest ``$modules['…'] ??=`` above a line names its file.
 
 The patterns would also find these statements inside a literal, so ESLint's rule ``survives-bundling`` refuses that.
 """
