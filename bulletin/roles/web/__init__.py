@@ -24,6 +24,7 @@ what they missed from the history.
     webhooks, slack/, forges/               accept incoming webhooks, and convert their messages
     stream_routes, streams, stream_reads    open event streams; limit them, and their reads
     feed, events, update_stream             feed the streams of pages, and of scripts
+    post_events                             encodes a post once for all scripts
     presence, board_watch                   who is online; whether the board answers, and admits strangers
     renderings                              formulas and highlighted code, from ``roles/rendering``
     unsubscribe                             the link that ends summaries by e-mail

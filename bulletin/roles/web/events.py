@@ -16,12 +16,12 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.basics import History, ListChannels
-from bulletin.core.operations.english import with_english_names
 from bulletin.core.operations.replies import ChannelNames, PublishedPage, SettingsShown
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.roles.web.feed import FeedEvents
+from bulletin.roles.web.post_events import PostEvent
 from bulletin.roles.web.stream_reads import StreamReads
 from bulletin.roles.web.streams import EventStream, encode_event
 
@@ -35,10 +35,11 @@ def _channel(name: str) -> Stream:
     return Stream(StreamKind.CHANNEL, name)
 
 
-def _as_channel_events(event: dict[str, Any], described: set[str]) -> list[dict[str, Any]]:
+def _as_channel_events(event: dict[str, Any], batch: FeedEvents) -> list[dict[str, Any]]:
     """Expand a ``created`` event to one for each channel that has none. Other events stay as they are."""
     if event["event"] != "created":
         return [event]
+    described = {one["channel"] for one in batch or () if isinstance(one, dict) and one["event"] == "channel"}
     return [{"event": "channel", "channel": name} for name in event["channels"] if name not in described]
 
 
@@ -70,7 +71,9 @@ class ListenerEvents:
         self._heads: Final[dict[Stream, int]] = {}
         """The last post that was sent."""
         self._private: set[str] = set()
-        self._pending: Final[deque[dict[str, Any]]] = deque()
+        self._pending: Final[deque[PostEvent | dict[str, Any]]] = deque()
+        self._output: list[bytes] = []
+        """The encoded events that will share the next write."""
         self._is_invite_only = self._is_sending = self._has_gap = self._has_begun = False
 
     def send_presence(self, event: bytes) -> None:
@@ -81,12 +84,23 @@ class ListenerEvents:
         if events is None or len(self._pending) > PENDING_EVENTS_MAX:
             self._has_gap = True
             self._pending.clear()
-        described = {event["channel"] for event in events or () if event["event"] == "channel"}
         for event in events or ():
+            if isinstance(event, PostEvent):
+                self._pending.append(event)
+                continue
             if event["event"] == "channel" and "settings" in event:  # it follows the channel's posts
                 (self._private.add if event["settings"][PRIVATE] else self._private.discard)(event["channel"])
-            self._pending.extend(_as_channel_events(event, described))
-        if (self._pending or self._has_gap) and not self._is_sending:
+            self._pending.extend(_as_channel_events(event, events))
+        if self._is_sending:
+            return
+        # Most polls bring only the next posts, for which a coroutine would be most of a listener's cost.
+        if self._stream.keeps_up and not self._has_gap:
+            while self._pending and isinstance(post := self._pending[0], PostEvent) and self._pass_on(post):
+                self._pending.popleft()
+            if self._output:
+                self._stream.write(*self._output)
+                self._output.clear()
+        if self._pending or self._has_gap:
             Deferred.fromCoroutine(self._send_pending())
 
     async def _send_pending(self) -> None:
@@ -94,6 +108,8 @@ class ListenerEvents:
         try:
             while (self._pending or self._has_gap) and self._stream.is_open:
                 await (self._synchronize() if self._has_gap else self._convert(self._pending.popleft()))
+                if not self._pending:
+                    await self._flush()
         except (Refused, NoAnswer):
             self._has_gap = True  # The feed's next poll retries, or ends the stream if the token is invalid.
         finally:
@@ -113,8 +129,9 @@ class ListenerEvents:
                 self._heads[stream] = seq
             await self._catch_up(stream, seq)
         inbox = {"user": self._heads[self._inbox]} if self._inbox in heads else {}
-        await self._send("heads", {"channels": {one.name: self._heads[one] for one in channels}} | inbox)
+        self._send("heads", {"channels": {one.name: self._heads[one] for one in channels}} | inbox)
         if not self._has_begun:
+            await self._flush()
             self._has_begun = True
             self._stream.write(self._online())
 
@@ -128,7 +145,7 @@ class ListenerEvents:
         heads = {_channel(name): seq for name, seq in seqs.items() if seq is not None and self._follows(name)}
         for channel in self._heads.keys() - {*heads, self._inbox}:
             del self._heads[channel]
-            await self._send("settings", {"channel": channel.name})
+            self._send("settings", {"channel": channel.name})
         return heads
 
     async def _read_inbox_head(self) -> dict[Stream, int]:
@@ -151,10 +168,12 @@ class ListenerEvents:
             return channel in listener.channels
         return bool(listener.user) or not (is_group_name(channel) and channel in self._private)
 
-    async def _convert(self, event: dict[str, Any]) -> None:
+    async def _convert(self, event: PostEvent | dict[str, Any]) -> None:
         match event:
-            case {"post": post}:
-                await self._convert_post(post, is_new=event["event"] == "post")
+            case PostEvent():
+                if not self._pass_on(event):
+                    await self._catch_up(event.stream, event.seq - 1)
+                    self._pass_on(event)
             case {"channel": channel}:
                 if self._follows(channel):
                     await self._convert_change(_channel(channel), event)
@@ -162,31 +181,34 @@ class ListenerEvents:
                 self._has_gap = True
             case {"event": "people" | "strangers", "people": people}:
                 for person in people:
-                    await self._send("person", {"user": person["name"]})
+                    self._send("person", {"user": person["name"]})
             case {"event": "account"}:
                 await self._read_channel_heads()
-                await self._send("person", {"user": self._stream.account or self._listener.user})
+                self._send("person", {"user": self._stream.account or self._listener.user})
             case {"event": "board", "settings": settings}:
                 self._is_invite_only = settings[POLICY] == INVITE_ONLY
-                await self._send("board", {})
+                self._send("board", {})
 
-    async def _convert_post(self, post: dict[str, Any], *, is_new: bool) -> None:
-        name, seq = post["topic"], post["seq"]
-        if not (self._follows(name) if "channel" in post else name == self._listener.user):
-            return
-        if is_new:
-            stream = _channel(name) if "channel" in post else self._inbox
-            await self._catch_up(stream, seq - 1)
-            if seq <= self._heads[stream]:
-                return
-            self._heads[stream] = seq
-        await self._send_post("post" if is_new else "changed", post)
+    def _pass_on(self, post: PostEvent) -> bool:
+        """Send a post if the client wants it and lacks it. Return false if it must catch up first."""
+        stream = post.stream
+        if not (self._follows(stream.name) if post.is_in_channel else stream == self._inbox):
+            return True
+        if post.is_new:
+            head = self._heads.get(stream)
+            if head is None or head < post.seq - 1:
+                return False
+            if post.seq <= head:
+                return True
+            self._heads[stream] = post.seq
+        self._send_post(post)
+        return True
 
     async def _convert_change(self, channel: Stream, event: dict[str, Any]) -> None:
         match event:
             case {"event": "reactions" | "votes", "seq": seq}:
                 for post in (await self._read(channel, seq - 1, 1)).posts:
-                    await self._send_post("changed", to_flat_fields(post))
+                    self._send_post(PostEvent(to_flat_fields(post), is_new=False))
             case {"event": "stale", "seq": seq}:
                 await self._catch_up(channel, seq)
             case {"event": "channel"}:
@@ -197,35 +219,41 @@ class ListenerEvents:
                     self._heads[channel] = max(self._heads[channel], event.get("importado_ate", 0))
                 else:
                     await self._catch_up(channel, event["seq"])
-                await self._send("settings", {"channel": channel.name})
+                self._send("settings", {"channel": channel.name})
 
     async def _catch_up(self, stream: Stream, seq: int) -> None:
         """Send a stream's posts up to ``seq``. A stream that is new to the client starts after that."""
         if stream not in self._heads:
             self._heads[stream] = seq
             if stream != self._inbox:
-                await self._send("channel", {"channel": stream.name, "seq": seq})
+                self._send("channel", {"channel": stream.name, "seq": seq})
         while self._heads[stream] < seq and self._stream.is_open:
             page = await self._read(stream, self._heads[stream], PAGE_POSTS_MAX)
             self._heads[stream] = page.posts[-1].seq if page.posts else seq
             for post in page.posts:
-                await self._send_post("post", to_flat_fields(post))
+                self._send_post(PostEvent(to_flat_fields(post), is_new=True))
 
-    async def _send_post(self, event: str, post: dict[str, Any]) -> None:
-        if event == "post" and post.get("imported"):
+    def _send_post(self, post: PostEvent) -> None:
+        if not post.encoded:
             return
-        name, key = post["topic"], "channel" if "channel" in post else "user"
-        await self._send(event, with_english_names(post))
+        self._output.append(post.encoded)
         # The API promises this event for a restricted post, even to a listener that gets the post itself.
-        if self._listener.token and (key == "user" or self._is_invite_only or name in self._private):
-            await self._send("fetch", {key: name, "seq": post["seq"]})
+        name = post.stream.name
+        if self._listener.token and (not post.is_in_channel or self._is_invite_only or name in self._private):
+            self._send("fetch", {"channel" if post.is_in_channel else "user": name, "seq": post.seq})
 
-    async def _send(self, event: str, fields: dict[str, Any]) -> None:
-        await self._stream.write_when_drained(encode_event(event, fields))
+    def _send(self, event: str, fields: dict[str, Any]) -> None:
+        self._output.append(encode_event(event, fields))
+
+    async def _flush(self) -> None:
+        output, self._output = self._output, []
+        if output:
+            await self._stream.write_when_drained(*output)
 
     async def _read(self, stream: Stream, since: int | None, limit: int) -> PublishedPage:
         query = PageQuery(stream.kind, stream.name, None, since, None, limit)
         return await self._ask(History(_LEVEL, query), PublishedPage)
 
     async def _ask(self, query: Query, expected: type[AnyResult]) -> AnyResult:
+        await self._flush()  # A slow client slows its reads, and a slow read holds back no event.
         return await self._reads.ask(self._stream, query, expected, self._listener.token or None)

@@ -22,10 +22,11 @@ from bulletin.core.client.caller import FinishedCall
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS
-from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, PRESENT_MAX, Changes, ListChanges
+from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, PRESENT_MAX, Changes, Delivery, ListChanges
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.roles.rendering.renderer import Renderer
+from bulletin.roles.web.post_events import PostEvent
 from bulletin.roles.web.renderings import ANNOUNCEMENT, find_pushes
 from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event
 
@@ -39,6 +40,10 @@ POLL_SECONDS_MIN: Final = 0.005
 POLL_SECONDS_PER_LISTENER: Final = 0.0001
 """Polls are this far apart, which is about three times what a write to a stream costs."""
 
+BUSY_POLL_SECONDS_PER_EVENT: Final = 0.004
+BUSY_POLL_SECONDS_MAX: Final = 0.05
+"""After a poll with many events, the next one waits longer, so that more posts share it and its writes."""
+
 CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
 
@@ -48,7 +53,7 @@ ONLINE_POLL_SECONDS: Final = 1.0
 _NOT_FOR_PAGES: Final = frozenset({"strangers", "created"})
 """The events about a large board's strangers and others' channels, which a page looks up when it needs to."""
 
-FeedEvents = list[dict[str, Any]] | None
+FeedEvents = list[PostEvent | dict[str, Any]] | None
 """One listener's events from one poll, or None if some are missing."""
 
 
@@ -94,6 +99,17 @@ def _merge(shared: list[int], mask: int) -> list[int]:
     return sorted(numbers)
 
 
+def _for_pages(delivery: Delivery) -> bytes:
+    return pack_json([event for event in delivery.events if event["event"] not in _NOT_FOR_PAGES])[1:-1]
+
+
+def _for_consumers(delivery: Delivery) -> list[PostEvent | dict[str, Any]]:
+    return [
+        PostEvent(event["post"], is_new=event["event"] == "post") if "post" in event else event
+        for event in delivery.events
+    ]
+
+
 @lru_cache(maxsize=64)
 def _event_head(since: str, cursor: str) -> bytes:
     return f'event: changes\ndata: {{"since":"{since}","cursor":"{cursor}","events":['.encode()
@@ -132,6 +148,7 @@ class ChangeFeed:
         self._merged_at = float("-inf")
         """When the latest poll for changes other than new posts is or was due."""
         self._due_at = float("inf")
+        self._busy_pause = 0.0
         self._timer: Any = None
         self._is_polling = self._is_stopped = False
 
@@ -200,7 +217,7 @@ class ChangeFeed:
     def _poll_at(self, time: float) -> None:
         """Make sure that a poll begins at about this time, or after the one in progress."""
         pause = POLL_SECONDS_MIN + POLL_SECONDS_PER_LISTENER * len(self._subscriptions)
-        time = max(time, self._polled_at + pause)
+        time = max(time, self._polled_at + max(pause, self._busy_pause))
         if time >= self._due_at:
             return
         self._due_at = time
@@ -261,6 +278,8 @@ class ChangeFeed:
                 changes if isinstance(changes, Refusal) else Refusal(Code.TIMED_OUT), admissions
             )
             return
+        events = sum(len(delivery.events) for delivery in changes.deliveries)
+        self._busy_pause = min(BUSY_POLL_SECONDS_PER_EVENT * events, BUSY_POLL_SECONDS_MAX)
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
         self._answered_at = self._seconds()
         self.guests = frozenset(map(changes.users.__getitem__, changes.guests))
@@ -286,33 +305,25 @@ class ChangeFeed:
         """Write to each stream once, with all of its events."""
         since, self._cursor, now = self._cursor, changes.cursor, self._seconds()
         shared = [number for number, delivery in enumerate(changes.deliveries) if delivery.to is None]
-        masks = _masks(changes)
-        encoded = [
-            pack_json([event for event in delivery.events if event["event"] not in _NOT_FOR_PAGES])[1:-1]
-            for delivery in changes.deliveries
-        ]
+        masks, boards = _masks(changes), {"", board_of(self._cursor)}
+        encoded = cache(lambda number: _for_pages(changes.deliveries[number]))
+        converted = cache(lambda number: _for_consumers(changes.deliveries[number]))
         # Streams with the same events share one copy.
-        join = cache(
-            lambda own: b",".join([encoded[number] for number in _merge(shared, own) if encoded[number]])
-        )
+        join = cache(lambda own: b",".join(filter(None, map(encoded, _merge(shared, own)))))
+        batch = cache(lambda own: [event for number in _merge(shared, own) for event in converted(number)])
         pushes = find_pushes(delivery.events for delivery in changes.deliveries)
         pushes_for = cache(lambda own: [push for push in pushes if push.delivery in _merge(shared, own)])
         for subscription, user, own in zip(subscriptions, changes.users, masks, strict=False):
             if subscription not in self._subscriptions:
                 continue
             consumer, subscription.sees_presence = subscription.consumer, user not in self.guests
-            if user is None or (
-                consumer and board_of(subscription.cursor) not in {"", board_of(self._cursor)}
-            ):
+            if user is None or (consumer and board_of(subscription.cursor) not in boards):
                 self.remove(subscription)
                 subscription.stream.end()
             elif consumer is not None:
                 is_complete = changes.is_complete and subscription.cursor == since
                 subscription.cursor = self._cursor
-                batch = [
-                    event for number in _merge(shared, own) for event in changes.deliveries[number].events
-                ]
-                consumer(batch if is_complete else None)
+                consumer(batch(own) if is_complete else None)
             elif not changes.is_complete:
                 self._send(subscription, changes.cursor, b"", now)  # the page sees the gap
             elif (body := join(own)) or now - subscription.written_at >= CURSOR_SECONDS:

@@ -55,6 +55,10 @@ class EventStream:
     def is_open(self) -> bool:
         return self._request.channel is not None and not self._request.finished
 
+    @property
+    def keeps_up(self) -> bool:
+        return not self._paused
+
     async def write_when_drained(self, *parts: bytes) -> None:
         """Wait until the client keeps up, and then write. Only one coroutine may wait at a time."""
         if self._paused and self.is_open:

@@ -10,6 +10,7 @@ from bulletin.core.operations.bots import ListUpdates, Updates
 from bulletin.core.operations.english import with_english_names
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.roles.web.feed import FeedEvents
+from bulletin.roles.web.post_events import PostEvent
 from bulletin.roles.web.stream_reads import StreamReads
 from bulletin.roles.web.streams import EventStream, encode_event
 
@@ -34,7 +35,9 @@ class UpdateStream:
         Deferred.fromCoroutine(self._send_pages(first))
 
     def receive(self, events: FeedEvents) -> None:
-        self._is_due |= events is None or any(event["event"] in {"post", "stale"} for event in events)
+        self._is_due |= events is None or any(
+            event.is_new if isinstance(event, PostEvent) else event["event"] == "stale" for event in events
+        )
         if self._is_due and not self._is_sending:
             Deferred.fromCoroutine(self._send_pages())
 

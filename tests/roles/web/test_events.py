@@ -6,7 +6,7 @@ from bulletin.core.operations.feed import ListChanges
 from bulletin.core.server import dates, retention
 from bulletin.core.server.feed import query
 from bulletin.core.server.reading import queries
-from bulletin.roles.web.feed import IDLE_POLL_SECONDS, MERGE_SECONDS
+from bulletin.roles.web.feed import BUSY_POLL_SECONDS_MAX, IDLE_POLL_SECONDS, MERGE_SECONDS
 from bulletin.roles.web.presence import PRESENCE_TIMEOUT_SECONDS
 from bulletin.roles.web.stream_reads import READS_MAX
 from tests.support.core_backed_board import CoreBoard
@@ -141,6 +141,25 @@ class EventStreamTests(EventsTestCase):
         self.assertEqual([texts(listener) for listener in crowd], [["três"]] * 20)
         self.assertEqual([type(seen.request) for seen in self.board.seen].count(ListChanges), 1)
         self.assertNotIn(History, [type(seen.request) for seen in self.board.seen])
+
+    def test_burst_shares_few_polls_and_does_not_delay_a_later_post(self):
+        def post(text, milliseconds):
+            self.sockets.publish(*self.board.write("geral", text))
+            for _ in range(milliseconds):
+                self.reactor.advance(0.001)
+                self.sockets.turn()
+
+        listener, burst = self.listen(), [str(number) for number in range(100)]
+        self.board.seen.clear()
+        for text in burst:
+            post(text, 1)
+        self.pass_time(2 * BUSY_POLL_SECONDS_MAX)
+        self.assertEqual(texts(listener), burst)
+        self.assertLessEqual([type(seen.request) for seen in self.board.seen].count(ListChanges), 7)
+        self.pass_time(BUSY_POLL_SECONDS_MAX)
+        for text in "um", "dois":
+            post(text, 10)
+            self.assertEqual(texts(listener)[-1], text)
 
     def test_crowd_shares_the_read_of_a_post_with_a_new_reaction(self):
         crowd = [self.listen() for _ in range(20)]
