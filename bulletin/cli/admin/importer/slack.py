@@ -53,7 +53,7 @@ _FILE_ADDRESS: Final = re.compile(
 """Matches the address of a file at Slack, and any other address with an access token."""
 
 _REDACTED_TARGET: Final = re.compile(
-    rf"\[((?:[^\[\]\n]|\[[^\[\]\n]*\])*+)\]\({re.escape(REDACTED)}\)| \({re.escape(REDACTED)}\)"
+    rf"\[((?>[^\[\]\n]|\[[^\[\]\n]*\])*+)\]\({re.escape(REDACTED)}\)| \({re.escape(REDACTED)}\)"
 )
 """Matches a link whose address was removed. Its group is the label, if that is in brackets."""
 

@@ -64,7 +64,7 @@ _PATH_OR_QUIET_AT: Final = re.compile(
 )
 """Its group is an ``@`` that `quiet` has flagged. That in ``mastodon.social/@bia`` is no mention, and stays intact."""
 
-_BEFORE_HOST: Final = re.compile(r"(?<=@\u2060)(?=[\w-]++(?:\.[\w-]++)++/)")
+_BEFORE_HOST: Final = re.compile(r"(?<=@\u2060)(?=[\w-]++(?>\.[\w-]++)++/)")
 """U+034F goes here. It counts as a letter, so ``@socket.io/adapter`` is still no link after it is defused.
 
 A new link would also move the end of a path, and so expose an ``@`` that was left intact.

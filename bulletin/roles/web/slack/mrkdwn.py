@@ -49,7 +49,7 @@ _ESCAPED_BLOCK_MARK: Final = re.compile(r"(?:\A|\n) *(?:\\[-+*#>]|\d{1,9}\\[.)])
 _CONTROL_SEQUENCE: Final = re.compile(
     r"""<(?:
         (?P<url>(?:[a-z][a-z\d+.-]*+://|mailto:|tel:|sms:|www\.)[^<>|\n]*+)
-      | (?P<bare_url>(?<!\w<)(?:[a-z\d-]++\.)++[a-z]{2,}+(?::\d++)?(?:[/?\#][^<>|\s]*+|(?=\|)))
+      | (?P<bare_url>(?<!\w<)(?>[a-z\d-]++\.)++[a-z]{2,}+(?::\d++)?(?:[/?\#][^<>|\s]*+|(?=\|)))
       | (?P<mention>[@\#][\w.-]++)
       | !(?P<audience>here|channel|everyone|group)
       | !subteam\^(?P<group>\w++)
