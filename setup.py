@@ -1,6 +1,10 @@
 """Appends ``+COUNT.gHASH`` to the version in setup.cfg when building from a git clone.
 
 ``pip install --upgrade`` from git replaces an installation only if the version differs.
+
+``COUNT`` is the number of commits, and ``HASH`` the last one's hash. In a shallow clone, ``COUNT`` is 0, which
+means unknown. Within one release, ``bulletin upgrade`` can tell which of two builds is older only if both have
+a ``COUNT`` above 0.
 """
 
 import subprocess

@@ -53,7 +53,11 @@ _INBOX: Final = StreamKind.INBOX
 _NO_MENTIONS: Final = False, None
 
 LAST_DELETED_MAX: Final = 400
-"""The length of `LAST_DELETED`, which is two batches of a bulk deletion. Changing it needs a gate."""
+"""The length of `LAST_DELETED`, which is two batches of a bulk deletion. Changing it needs a gate.
+
+Remembering all would cost memory for every deleted post. Retrying a command after any deletion would starve a
+channel's other commands during a clean-up.
+"""
 
 
 @value

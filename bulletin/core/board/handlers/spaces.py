@@ -1,6 +1,8 @@
 """The commands that create a space, add a channel to it, and change its roster in batches.
 
 A space is named after its first channel, which stores the roster, the mutes and the join links.
+
+Rules that spaces have had from their beginning need no gate, since no earlier level stores a space.
 """
 
 from collections.abc import Mapping, Sequence

@@ -88,6 +88,7 @@ class Channels:
             self.classify(channel)
 
     def _index_title(self, channel: str, *_change: object) -> None:
+        """Index a space's own title, but not those of its channels, since thousands share one title."""
         new = self._store.get(SPACE_TITLE if self._spaces.space_of(channel) else TITLE, channel)
         if (old := self._titles.pop(channel, None)) is not None:
             self._lookalikes.remove(old, channel)
