@@ -1,4 +1,11 @@
-"""Plays three school years that end now, and saves the board as a backup, to be restored and visited."""
+"""Plays three school years that end now, and saves the board as a backup, to be restored and visited.
+
+The first command prints the names and the password::
+
+    python -m tests.generated.aged_board school.backup
+    bulletin restore school.backup --data aged-data
+    bulletin start --data aged-data
+"""
 
 import argparse
 import time

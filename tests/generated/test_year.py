@@ -1,4 +1,8 @@
-"""Three school years pass, and nothing runs out."""
+"""Three school years pass with the default limits, and nothing runs out.
+
+They include changes of staff and the end of each term. A visit in the last week may cost 1.5 times one at the end
+of the first year, in SQLite's steps and in lines of Python. Add an event to ``CALENDAR`` in `school`.
+"""
 
 from collections import Counter
 

@@ -2,6 +2,12 @@
 
 mutmut makes the mutants of Python code, and Stryker those of the page. Their own runners don't know trial, or
 which of our tests run a line, so ``__main__`` runs the tests.
+
+A mutant gets only the tests that run its line or check its changed message, and no browsers or campaigns. After
+writing Python tests, record them with ``python -m tools.branch_coverage --add TESTS``.
+
+For a survivor, ask what kind of mistake it is, and test that kind wherever it occurs. Don't pin a message's words
+to catch one. For a command, add a line to ``tests/cli/text_output``.
 """
 
 import sys

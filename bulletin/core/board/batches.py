@@ -1,6 +1,9 @@
 """Divides the removal of many values into batches, so that no command blocks the reactor for long.
 
 Every server must stop at the same value. So work is counted, not timed, and keys are taken in sorted order.
+
+A batch can stop within a post, which may have thousands of votes. A follower that catches up applies one batch
+per turn. The change journal skips a deletion's positions and reactions, which would overflow it.
 """
 
 from collections.abc import Iterable

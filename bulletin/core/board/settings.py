@@ -173,7 +173,11 @@ class Readable(str, Generic[T_co]):
 
 
 class Setting(Readable[T]):
-    """The name of a setting, which tells the type checker that its values are of type ``T``."""
+    """The name of a setting, which tells the type checker that its values are of type ``T``.
+
+    mypy reports a wrong value as *Cannot infer value of type parameter "T"*. After ``and`` or ``or``, write
+    ``settings.get(…) is not None``, or it infers ``T`` from the other operand.
+    """
 
     __slots__ = ()
 

@@ -1,4 +1,19 @@
-"""Replays a log past a bug, by leaving out only what the operator has named and what really fails."""
+"""Replays a log past a bug, by leaving out only what the operator has named and what really fails.
+
+The repairs of ``docs/operating/bugs.md`` rely on these rules:
+
+- **A server never continues after a command has raised.** It writes and syncs the rows of all earlier entries,
+  records the position, and exits.
+- **A reply follows the application.** So if every voter failed at its first attempt, nothing from that command
+  on was acknowledged. An attempt is the first if the entry was committed after the server had started.
+- **A cut undoes no acknowledged restriction** (``plan_cut``). If nothing was acknowledged, it drops the rest of
+  the log, because later posts may rely on a failing "make private". Otherwise it drops only what
+  ``is_disposable_command`` allows, and applies the rest. A dropped post leaves a deleted one, because later
+  commands name posts by number.
+- **Refused contents with a correct checksum are not corruption** (``RowUnreadable``). The peers have the same
+  row, so the server moves nothing.
+- **Repairs are offline, on one copy.** The other servers get its snapshot, so they can't diverge.
+"""
 
 import time
 from collections import Counter

@@ -8,6 +8,10 @@ A blob is removed only after these steps, in this order:
 3. The tables don't name the blob.
 4. It has not been reserved again since step 1.
 
+This needs no synchronized clocks, only that none runs three times as fast as another. A command that commits after
+its reservations have expired may name blobs that are gone. Such a piece is never acknowledged, and the client's
+retry stores it again.
+
 Reservations are not stored, so a server waits for their duration after it starts. In a shared store, it also needs the
 board's claim (:mod:`bulletin.core.server.blobs.claim`).
 """
