@@ -1,9 +1,9 @@
-"""The description of the HTTP API, and its English names.
+r"""The description of the HTTP API, and its English names.
 
 To fuzz it, run this against a board that you can throw away, with an administrator's token::
 
     pip install schemathesis
-    st run http://127.0.0.1:5559/api/openapi.json -H "Authorization: Bearer $token" \\
+    st run http://127.0.0.1:5559/api/openapi.json -H "Authorization: Bearer $token" \
         --exclude-path /api/events --exclude-checks positive_data_acceptance,negative_data_rejection
 
 The excluded checks expect the board to accept exactly what the schemas allow. But it tolerates empty values,
