@@ -129,9 +129,9 @@ class BusyWeekTests(BrowserCase):
             self.assertAlmostEqual(ana.run(TOP, line), top, delta=1)
             ana.find(f"{line} .thread-line:not(.unread)")
 
-    def test_a_reply_and_a_draft_are_kept_for_later(self):
+    def test_home_leads_to_a_reply_that_is_marked_as_unread_and_to_a_draft(self):
         reply = self.week.reply(JOINED, "gil", "Version 17, I hope")
-        self.week.act(READER, "set", setting="lido", which=CHANNEL, value=self.week.reply(JOINED))
+        self.week.act(READER, "set", setting="lido", which=CHANNEL, value=reply)
         ana = self.ana(f"/#{CHANNEL}/{reply}/replies")
         ana.press_action(ana.find(".found"), "markUnread")
         self.expect_saved_count(ana, 1)
@@ -142,17 +142,15 @@ class BusyWeekTests(BrowserCase):
         ana.find(f"{self.line(JOINED)} .unread")
         self.check_screen(ana, "week-marked")
         ana.find("#home-open").click()
-        kept = ["Version 17, I hope", OWN.text]
-        ana.expect(lambda: [row.text for row in ana.find_all("#home-kept .excerpt")]).to_equal(kept)
+        ana.expect_text("#home-drafts .excerpt").to_equal(OWN.text)
         self.check_screen(ana, "week-home")
         self.expect_saved_count(ana, 1)
 
         phone = self.ana("/", PHONE)
-        phone.expect_text("#home-kept .excerpt").to_equal(kept[0])
-        phone.find("#home-kept a").click()
-        phone.expect_text(".found .text").to_equal(kept[0])
-        ana.expect(lambda: [row.text for row in ana.find_all("#home-kept .excerpt")]).to_equal(kept[1:])
-        ana.find("#home-kept a").click()
+        phone.find(f"#home-mentions a[href^='#{CHANNEL}/']").click()
+        phone.wait_for_posts(["Version 17, I hope"])
+        self.expect_saved_count(phone, 0)
+        ana.find("#home-drafts a").click()
         ana.expect_value("#text").to_equal("On second thought")
         ana.find("[data-key='post 1']")
         ana.open(f"/#{CHANNEL}/1")

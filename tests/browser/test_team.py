@@ -155,30 +155,11 @@ class TeamTests(BrowserCase):
         ana.find("#conversation.offline")
         ana.press_action(ana.find("[data-key='post 2']"), "markUnread")
         ana.find("#home-open").click()
-        ana.find("#home-kept a")
-        ana.driver.refresh()
-        ana.expect_text("#home-kept .excerpt").to_equal("Friday")
-
-    def test_a_long_thread_is_kept_offline_although_the_copy_lacks_its_first_post(self):
-        root = self.say("bia", "When do we release?")
-        for number in range(55):
-            last = self.say(("bia", "caio")[number % 2], f"Day {number}", reply=root)
-        self.act("ana", "set", setting="lido", which="geral", value=last)
-        relay = Relay(self.page)
-        self.addCleanup(relay.stop)
-        ana = self.person("ana", language="en", size=PHONE)
-        ana.page = relay
-        ana.log_in_with_password(PASSWORD, "/#geral/1/replies")
-        ana.find(f"[data-key='post {last}']")
-        for part in ("Day 54", f'"{relay.address}/"'):
-            ana.expect(lambda: ana.run(SAVE_NOW + STORED)).to_contain(part)
-        relay.cut()
-        ana.open(f"/#geral/{last}/replies")
+        ana.expect_text(UNREAD_CHANNELS).to_equal("#geral")
         ana.driver.refresh()
         ana.find("#conversation.offline")
-        ana.press_action(ana.find(f"[data-key='post {last}']"), "markUnread")
-        ana.open("/#@")
-        ana.expect_text("#home-kept .excerpt").to_equal("Day 54")
+        relay.restore()
+        ana.expect_text(UNREAD_CHANNELS).to_equal("#geral")
 
     def test_marking_a_reply_without_a_first_post_leaves_earlier_posts_read(self):
         def unread():

@@ -73,7 +73,7 @@ SETTINGS: Final = {
     "fios_moderados": "moderated_threads", "minhas_anonimas": "own_anonymous_posts",
     "visitantes": "guests", "total_visitantes": "guest_count",
     "silencio_oculto": "hidden_mutes",
-    "denuncias": "open_reports", "provas": "kept_reports",
+    "denuncias": "open_reports", "provas": "kept_reports", "depois": "has_later",
     "correio": "mail", "resumos_pausados": "summaries_paused",
     "provedor": "provider",
     # only in a personal export

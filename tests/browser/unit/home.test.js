@@ -5,8 +5,9 @@ import { setImmediate as settled } from 'node:timers/promises';
 import { REFUSED, UNAVAILABLE, fakeBoard, range } from './board.js';
 import { load, newStore, post, reply } from './page.js';
 
-const { HomeState, MUTED, QUOTE_CHARACTERS_MAX, findTeachersIn } =
-  await load('basics/limits', 'state/home/home', 'model/levels', 'model/names/teachers');
+const { BLANK, DraftStorage, HomeState, MUTED, QUOTE_CHARACTERS_MAX, findTeachersIn, session } =
+  await load('basics/limits', 'basics/storage', 'state/home/home', 'state/writing/draft',
+    'state/writing/draft-storage', 'model/levels', 'model/names/teachers');
 
 const summary = (waiting, last = 0) =>
   ({ replies: last && 1, last, answered: last > 0, waiting_since: waiting });
@@ -324,7 +325,7 @@ test("a question's wait begins with the follow-up, or with its reopening", async
     [{ count: 2, isCut: false }, { count: 0, isCut: false }]);
 });
 
-/** Opens the Home of a team's member. `mark` marks threads as unread, as if on another device. */
+/** Opens the Home of a team's member. `write` leaves drafts in threads, and returns the number of reads. */
 function teamsHome(t) {
   const board = fakeBoard(t, {
     home: EMPTY,
@@ -333,48 +334,44 @@ function teamsHome(t) {
   });
   const store = newStore(99, { settings: { finalidade: 'equipe' } });
   findTeachersIn(store);
-  t.after(() => findTeachersIn(undefined));
+  const drafts = new DraftStorage(session, store.user);
+  t.after(() => {
+    findTeachersIn(undefined);
+    for (const place of drafts.places()) drafts.write(place, BLANK);
+  });
   const home = Object.assign(new HomeState(store, () => []), { isOpen: true });
-  const mark = async (roots, more) => {
-    const event = { event: 'thread', channel: 'Área 1', following: null, read: null, marked: true, ...more };
-    store.applyAll(roots.map((seq) => ({ ...event, seq })));
+  const write = async (roots) => {
+    for (const root of roots) drafts.write(`${root}#Área 1`, { ...BLANK, text: 'Well' });
+    home.refresh();
     await board.pass();
     return board.takeOperations().filter((operation) => operation === 'history').length;
   };
-  return { store, home, mark, shown: () => home.kept.threads.map((thread) => thread.post?.seq) };
+  return { store, home, write, shown: () => home.drafts.threads.map((thread) => thread.post?.seq) };
 }
 
-test('a kept thread shows its marked post, which only a new mark reads again', async (t) => {
-  const { store, mark, shown } = teamsHome(t);
-  await mark([1]);
-  await mark([2], { marked_reply: 7 });
-  assert.deepEqual(shown(), [1, 7]);
-  assert.deepEqual([await mark([2], { marked: false }), shown()], [0, [1]]);
+test("a draft shows its thread's first post, which only a new draft reads again", async (t) => {
+  const { store, write, shown } = teamsHome(t);
+  await write([1]);
+  await write([2]);
+  assert.deepEqual([await write([2]), shown()], [0, [1, 2]]);
   store.apply(edited(post(1, { deleted: true })));
-  assert.deepEqual(shown(), [undefined]);
+  assert.deepEqual(shown(), [undefined, 2]);
 });
 
-test("a thread's first post stands in for a marked reply that is deleted", async (t) => {
-  const { store, mark, shown } = teamsHome(t);
-  await mark([2], { marked_reply: 7 });
-  store.apply(edited(reply(7, 2, { deleted: true })));
-  assert.deepEqual(shown(), [2]);
-});
-
-test("the offline copy has the kept threads' posts, which a copy from 1.4.0 lacks", async (t) => {
-  const { store, home, mark } = teamsHome(t);
-  await mark([2], { marked_reply: 7 });
-  const { kept, ...older } = structuredClone(home.snapshot());
-  for (const [snapshot, seq] of [[{ ...older, kept }, 7], [older, undefined]]) {
+test("the offline copy has the first posts of the drafts' threads, which a copy from 1.5.0 lacks", async (t) => {
+  const { store, home, write } = teamsHome(t);
+  await write([2]);
+  const { drafts, ...older } = structuredClone(home.snapshot());
+  for (const [snapshot, seq] of [[{ ...older, drafts }, 2], [older, undefined]]) {
     const offline = new HomeState(store, () => []);
     offline.restore(snapshot);
-    assert.deepEqual(offline.kept.threads.map((thread) => thread.post?.seq), [seq]);
+    assert.deepEqual(offline.drafts.threads.map((thread) => thread.post?.seq), [seq]);
   }
 });
 
-test('all kept threads are listed, but only 30 of their posts are read', async (t) => {
-  const { mark, shown } = teamsHome(t);
-  await mark(range(1, 31));
+test('all threads with a draft are listed, but only 30 of their posts are read', async (t) => {
+  const { write, shown } = teamsHome(t);
+  await write(range(1, 31));
   assert.deepEqual(shown(), [...range(1, 30), undefined]);
-  assert.equal(await mark([32]), 0);
+  assert.equal(await write([32]), 0);
 });

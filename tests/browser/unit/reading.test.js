@@ -51,7 +51,7 @@ function setUp(t, count, mentions = [], create = post) {
     conversation = new Conversation(name, {
       board: store,
       log: new Screen(),
-      sender: { outbox: { entries: () => [] } },
+      sender: { outbox: { entries: () => [], changes: () => [] } },
       changed() {},
       standIns,
     });

@@ -97,10 +97,10 @@ test("the channel's position catches up with the list position once the followed
 
 test('a thread that an earlier visit left unread or marked has its line where the new posts begin', () => {
   const state =
-    { start: 8, ranges: [3, 4, 9, 9], mentions: [3, 4], roots: [1, 1], marked: [2], marked_posts: [5] };
+    { start: 8, ranges: [3, 4, 9, 9], mentions: [3, 4], roots: [1, 1], marked: [2] };
   const { lines, show } = visit([post(8), post(9)], state);
   assert.deepEqual(show(), ['post 8', 'thread 1: 2', 'thread 2: 0', 'post 9']);
-  assert.deepEqual(lines.shown.map(({ opensAt }) => opensAt), [3, 5]);
+  assert.deepEqual(lines.shown.map(({ opensAt }) => opensAt), [3, 2]);
 });
 
 test('a new reply moves a line that the reader has left behind, but not one on the screen', () => {

@@ -63,6 +63,8 @@ from bulletin.core.board.settings import (
     READ_POSITION,
     REMOVED,
     ROLE,
+    SAVED,
+    SCHEDULED,
     SPACE_TITLE,
     TEACHER_QUOTA,
     THREAD_READ,
@@ -467,6 +469,8 @@ def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHea
     shown["denuncias"] = len(reports_for(settings, user))
     if kept := kept_reports_for(settings, user):
         shown["provas"] = len(kept)
+    if settings.get_all(SAVED, user) or settings.get_all(SCHEDULED, user):
+        shown["depois"] = True  # Otherwise a client needn't ask for them.
     shown["novos"] = _unopened_channels(board, user, readable, private)
     return shown
 

@@ -165,7 +165,7 @@ const POSTED_READS = ['find_people', 'search', 'settings', 'unread'];
 const WITH_SUMMARIES = [
   'close_matches', 'files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads', 'unanswered',
 ];
-const WITH_POSTS = [...WITH_SUMMARIES, 'reports', 'kept_reports'];
+const WITH_POSTS = [...WITH_SUMMARIES, 'reports', 'kept_reports', 'saved'];
 const queryOf = (fields) =>
   new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== undefined && value !== null));
 const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };

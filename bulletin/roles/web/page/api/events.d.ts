@@ -46,6 +46,8 @@ type AccountSettings = {
   fios_moderados?: string[];
   /** The number of kept reports that the user may see. */
   provas?: number;
+  /** The user has saved or scheduled posts. */
+  depois?: boolean;
   provas_dias?: number | null;
   /** The number of open reports that the user reviews. */
   denuncias?: number;
@@ -157,7 +159,7 @@ type UnreadChange =
   | { event: 'recount'; isShared?: boolean };
 
 /** What the store tells its listeners: an event of the board, or that it has loaded something. */
-type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'names' | 'home' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
+type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'names' | 'home' | 'later' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
   /** It happened while the page was disconnected. */
   missed?: boolean;
   /** For a post: it is somebody else's, and the store did not know it. */

@@ -2085,6 +2085,7 @@ type SettingName =
   | 'silencio_oculto'
   | 'denuncias'
   | 'provas'
+  | 'depois'
   | 'correio'
   | 'resumos_pausados'
   | 'provedor'

@@ -21,6 +21,7 @@ import { Unsent } from '../features/composer/unsent.js';
 import { Conversation } from '../features/conversation/conversation.js';
 import { Log } from '../features/conversation/log.js';
 import { PostActions } from '../features/conversation/post-actions.js';
+import { endHold } from '../features/conversation/reading.js';
 import { speakOpenedThread, speakPost } from '../features/conversation/spoken.js';
 import { openFiles } from '../features/files/open.js';
 import { GroupMembers } from '../features/groups/members.js';
@@ -43,11 +44,13 @@ import { isSamePost, setsState, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
 import { HomeState } from '../state/home/home.js';
+import { keepLaterCurrent, savedAfter } from '../state/later.js';
 import { Loader } from '../state/loader.js';
 import { OfflineCopy } from '../state/offline/copy.js';
 import { keepPresenceCurrent } from '../state/presence.js';
 import { Store } from '../state/store.js';
 import { keepPositionsSaved } from '../state/unread/requests.js';
+import { isInBackground } from '../widgets/attention.js';
 import { boardName } from '../widgets/board-name.js';
 import { retryFiles } from '../widgets/posts/pictures.js';
 import { reason } from '../widgets/question.js';
@@ -127,6 +130,7 @@ export class Chat {
     this.nextUnread = new NextUnread(this.board);
     this.next = null; // the unread conversation or thread to which the button above the field leads
     this.left = null; // the channel from which the reader went into threads: see Conversation.leave()
+    this.reloadedAt = performance.getEntriesByType('navigation')[0]?.type === 'reload' ? location.hash : null;
     this.postHash = null; // the address that was opened last, if it is a post's
     this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved(), this.outbox.changes);
     this.sidebar = new Sidebar(this.board, this.account, {
@@ -167,10 +171,14 @@ export class Chat {
     this.stream = new Stream(user, (message) => this.#receive(message));
     keepPositionsSaved(this.board);
     keepPresenceCurrent(this.board);
+    keepLaterCurrent(this.board);
   }
 
   #listen() {
-    onNavigation(() => this.route());
+    onNavigation(() => {
+      this.reloadedAt = null;
+      this.route();
+    });
     find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
     document.addEventListener('click', ({ target }) => {
       const { user, bot } = target.closest('.who, .rows .person')?.dataset ?? {};
@@ -363,6 +371,7 @@ export class Chat {
     const { operation, target, name, edit } = change;
     const { conversation } = this;
     if (operation === 'follow') this.threadButtons.followed(change, answer);
+    this.board.saved = savedAfter(this.board, [change]);
     this.threads.pendingStates.confirmed(change);
     this.show();
     if (conversation?.name !== name) return;
@@ -482,6 +491,7 @@ export class Chat {
     if (!same) this.catchingUpIn = '';
     if (!same) for (const part of [this.topic, this.privacy]) part.open(there ? name : '');
     this.home.toggle(name === HOME);
+    if (name === HOME) endHold();
     if (there) {
       rememberStart(board, name);
       const conversation = new (isOverview ? Overview : Conversation)(name, {
@@ -495,6 +505,7 @@ export class Chat {
         actions: (post) => this.actions.of(post, conversation),
         react: (post, emoji) => this.actions.react(post, emoji),
         vote: async (post, options) => this.sender.change('vote', post, { options }),
+        pollSwitch: (post) => this.actions.pollSwitch(post),
         pins: this.topic.pins,
         isReadOnly: () => Boolean(this.topic.contactNotice),
         missing: () => toast(say('noPost')),
@@ -504,6 +515,7 @@ export class Chat {
         isThreaded,
       });
       this.conversation = conversation;
+      conversation.keepsMark = location.hash === this.reloadedAt;
       this.#showWhoWrites(); // a hidden field takes no focus
       this.composer.open(name, chain);
       showHeading(board, conversation, this.composer);
@@ -555,12 +567,17 @@ export class Chat {
     showReadOnly(this.board, this.topic, name);
   }
 
-  /** Opening a thread removes its mark as unread. A mark that is set while it is open stays. */
+  /**
+   * Opening a thread removes its mark as unread. A mark that is set while it is open stays.
+   * A reload or a tab in the background opens nothing.
+   */
   #unmark() {
     const { board, conversation, conversation: { name, chain } } = this;
-    if (!chain?.first || !board.ready || conversation.keepsMark) return;
+    if (!board.ready || conversation.keepsMark || isInBackground() || (chain && !chain.first)) return;
     conversation.keepsMark = true;
-    if (board.unread.markedPost(name, chain.first)) this.sender.setThreadUnread(name, chain.first, false);
+    if (board.unread.marked(name).includes(chain?.first)) this.sender.setThreadUnread(name, chain.first, false);
+    // The marks in a team's channel have become saved posts.
+    else if (conversation.foldsReplies && board.supports('save')) this.sender.unmarkThreads(name);
   }
 
   /** Shows the button above the field: to unread posts here, to the end, or to what is unread elsewhere. */

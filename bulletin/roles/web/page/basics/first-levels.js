@@ -5,6 +5,9 @@
 export const FIRST_LEVELS = {
   LONGER_MUTES_KEPT: 26,
   STARRED_CHANNEL: 26,
+  close_poll: 26,
   mark_read: 26,
   preview_removal: 26,
+  save: 26,
+  schedule: 26,
 };

@@ -17,6 +17,10 @@ export function publicUrl() {
   return isLoopback(here) && announced && !isLoopback(announced) ? announced : here;
 }
 
+/** @param {string} reminder A board that doesn't know its page's URL ends it with a bare address. */
+export const withFullLink = (reminder) =>
+  reminder.replace(/[ ](#\S+\/\d+)$/, (_, hash) => ` ${location.origin}${location.pathname}${hash}`);
+
 /**
  * Returns a link to a place on this board under this page's own URL, where the user is logged in. Null for any other link.
  * @param {string} href

@@ -8,11 +8,12 @@ import { withVotes } from './votes.js';
  * @typedef {object} PostChange An entry of the outbox that concerns an existing post.
  * @property {string} id
  * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'keep_waiting'
- *   | 'mark_thread_unread'} operation
+ *   | 'mark_thread_unread' | 'save' | 'close_poll'} operation
  * @property {Post['accepted_by']} [role] In which the user accepts an answer.
  * @property {number} [markedRoot] The thread that `mark_thread_unread` concerns.
  * @property {Target} target
- * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[], seq?: number}} fields
+ * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[], seq?: number,
+ *   reopen?: boolean}} fields
  *   The request's other fields. The target of `accept` is the question, and `seq` is the answer.
  */
 
@@ -58,6 +59,9 @@ function withChange(post, change, user) {
   if (operation === 'resolve') return { ...post, resolved: true };
   if (operation === 'accept') {
     return { ...post, resolved: true, accepted: change.fields.seq, accepted_by: change.role };
+  }
+  if (operation === 'close_poll' && post.enquete) {
+    return { ...post, enquete: { ...post.enquete, encerrada: !change.fields.reopen } };
   }
   if (operation === 'vote') return withVotes(post, { event: 'votes', channel: target.channel ?? '', seq: target.seq, votes: { [user]: options } });
   if (operation !== 'react') return post;

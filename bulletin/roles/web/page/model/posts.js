@@ -5,7 +5,10 @@ import { ANONYMOUS_USER } from './names/anonymous.js';
 export const PAGE = 80;
 const MOST = 320; // posts in the page at a time: more would make scrolling slow
 
-const isNew = (post, readTo, me) => readTo !== null && !post.imported && !post.em_massa && post.seq > readTo && (post.src ?? post.user) !== me;
+/** Whether it is a note to oneself that the board has delivered. A typed one mentions nobody. */
+export const isReminder = ({ src, dst, mencoes: named }) => Boolean(src && src === dst && named?.includes(src));
+
+const isNew = (post, readTo, me) => readTo !== null && !post.imported && !post.em_massa && post.seq > readTo && ((post.src ?? post.user) !== me || isReminder(post));
 /** Where a post is in its conversation. Private ones come from two inboxes, so only `clock` orders them. */
 export const place = (post) => (post.type === 'user' ? post.clock : post.seq);
 
@@ -48,7 +51,7 @@ export class Posts {
   /** The number up to which everything was read, if the row with this key is the last one that was seen. */
   numberAt(key, me) {
     const index = this.items.findIndex((post) => key === `post ${place(post)}`);
-    return this.items.slice(0, index + 1).filter((post) => post.src !== me).at(-1)?.seq ?? 0;
+    return this.items.slice(0, index + 1).filter((post) => post.src !== me || isReminder(post)).at(-1)?.seq ?? 0;
   }
 
   /** Whether someone else wrote something after this number. */

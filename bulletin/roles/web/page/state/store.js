@@ -21,7 +21,7 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest', 'spaces', 'spaceTitles', 'details', 'upgradeLevel',
+  'latest', 'spaces', 'spaceTitles', 'details', 'upgradeLevel', 'saved',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -63,6 +63,10 @@ export class Store {
    *   channels that were opened, which the page needs offline too.
    */
   details = new Map();
+  /** @type {Set<string>} The user's saved posts, by `savedKey` of later.js. */
+  saved = new Set();
+  /** @type {Replies.ScheduledPost[]} The user's scheduled posts and reminders, the earliest first. */
+  scheduled = [];
   /** The board's level, for `supports`. */
   upgradeLevel = 0;
   directory = new Directory(() => this.signal({ event: 'names' }));
@@ -125,9 +129,10 @@ export class Store {
     return this.upgradeLevel >= FIRST_LEVELS[ability];
   }
 
-  /** @param {(change: Change) => void} listener Called after every change. */
+  /** @param {(change: Change) => void} listener Called after every change, until the result is called. */
   onChange(listener) {
     this.#listeners.push(listener);
+    return () => void (this.#listeners = this.#listeners.filter((each) => each !== listener));
   }
 
   /** @param {Change} change */

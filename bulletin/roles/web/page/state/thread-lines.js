@@ -117,17 +117,16 @@ export class ThreadLines {
     const all = [...replies.keys()].sort((a, b) => a - b);
     // A reply for the reader stays new until they have seen it, even if they have opened its thread.
     const fresh = all.filter((seq) => forUser.has(seq) || seq > Math.max(openedTo, readInThread));
-    const marked = unread.markedPost(name, root);
     return {
       key: lineKey(root),
       root,
       at,
       count: fresh.length || all.length,
       isNew: fresh.length > 0,
-      isMarked: marked > 0,
+      isMarked: unread.marked(name).includes(root),
       forUser: fresh.filter((seq) => forUser.has(seq)).length,
       posts: (fresh.length ? fresh : all).flatMap((seq) => replies.get(seq) ?? []),
-      opensAt: marked || fresh[0] || root,
+      opensAt: fresh[0] || root,
     };
   }
 

@@ -6,6 +6,7 @@ export const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
 export const THREADS_SIGN = 'M2.5 3.5h11v7.5H8l-3 2.5V11H2.5zM16 7.5h1.5V15H15v2.5L12 15H9v-1.2';
 
 const FORWARD = 'M11 3.5 17.5 9 11 14.5v-3.3C7 11 4.5 12.5 2.5 16c0-5.5 3-9 8.5-9.2z';
+const BOOKMARK = 'M5.5 3h9v14L10 13.5 5.5 17z';
 const PIN = 'M7 3h6M8 3v5l-2.5 3.5h9L12 8V3M10 11.5V17';
 
 /** By the name of an action on a post. */
@@ -17,6 +18,9 @@ export const DRAWINGS = {
     + 'M11.5 8.5a3.2 3.2 0 0 0-4.6 0l-2.7 2.7a3.25 3.25 0 0 0 4.6 4.6l.9-.9',
   copyText: 'M7.5 7.5h9v9h-9zM12.5 4.5v-1h-9v9h1',
   markUnread: 'M11 5H3v10.5h14V10M3 5.5l7 5.5 2.6-2M16 3.2a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
+  savePost: BOOKMARK,
+  unsave: `${BOOKMARK}M8 8h4`,
+  remind: 'M10 17.2a7.2 7.2 0 1 1 0-14.4 7.2 7.2 0 0 1 0 14.4ZM10 6v4.3l2.8 1.7',
   seenBy: 'M2.5 10q7.5-10 15 0-7.5 10-15 0ZM10 8a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
   toClasses: FORWARD,
   toSpaces: FORWARD,

@@ -1,6 +1,6 @@
 // Where people write: drafts, replies and sending.
 
-import { find, icon } from '../../basics/dom.js';
+import { find, icon, patch } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { direction } from '../../model/formatting/direction.js';
 import { isInFormulaBlock } from '../../model/formatting/formulas.js';
@@ -8,6 +8,7 @@ import { keepingTypedMention } from '../../model/formatting/mention.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
 import { placeKey } from '../../model/places.js';
+import { hasLater } from '../../state/later.js';
 import { BLANK, hasContent } from '../../state/writing/draft.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
@@ -19,6 +20,7 @@ import { orOfferReload } from '../../widgets/lazy.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { renderText } from '../conversation/log.js';
+import { LaterLinks } from '../later/links.js';
 import { PasteNote } from '../pasting/note.js';
 import { AskForm } from '../questions/ask-form.js';
 import { FollowUpOptions } from '../questions/follow-up.js';
@@ -31,6 +33,8 @@ import { prepareInTurn } from './prepare.js';
 import { say as sayOfChanges } from './sentences.js';
 import { strandedDraft } from './stranded-draft.js';
 import { isInCodeBlock } from './suggestions.js';
+
+const REMIND_COMMAND = /^\s*\/remind(\s|$)/i;
 
 export class Composer {
   /**
@@ -82,6 +86,10 @@ export class Composer {
     for (const id of ['send', 'names']) find(id).onpointerdown = (event) => event.preventDefault();
     find('emoji-open').append(icon(DRAWINGS.react));
     find('emoji-open').onclick = () => chooseEmoji(find('field'), (emoji) => this.completion.insert(emoji));
+    find('send-later').append(icon(DRAWINGS.remind));
+    find('send-later').onclick = () => this.#submit('', true);
+    this.scheduled = new LaterLinks(this.board);
+    find('only-reads').before(this.scheduled.node);
     find('record').onclick = () => this.#record(sender.board);
     find('editing-cancel').onclick = () => this.#cancelEdit();
     find('answering-cancel').onclick = () => this.answer(null);
@@ -167,6 +175,8 @@ export class Composer {
       return drafts.update(place, { audience: 'anonymous' }); // which renders again
     }
     find('composer').dataset.audience = draft.audience;
+    patch(find('send-later'), { hidden: !hasLater(this.board) });
+    this.scheduled.show(this.name);
     this.attachments.show();
     this.stranded.show([this.editing?.text, draft.title, draft.text, ...draft.files.map(({ label }) => label.name)]);
     this.ask.show(place);
@@ -298,11 +308,11 @@ export class Composer {
     this.#showDraft();
   }
 
-  #submit(outcome = this.followUp.defaultOutcome) {
+  #submit(outcome = this.followUp.defaultOutcome, isForLater = false) {
     const { draft, editing } = this;
     if (this.completion.pending) {
       this.completion.pending.then(() =>
-        draft === this.draft && editing === this.editing && this.#submit(outcome));
+        draft === this.draft && editing === this.editing && this.#submit(outcome, isForLater));
       return;
     }
     if (editing) {
@@ -326,7 +336,23 @@ export class Composer {
     if (this.chain && !root) return; // it is not loaded yet, and may be the user's anonymous question
     if (root?.anonymous && !this.board.ready) return; // only the user's settings say whose it is
     this.chainLoaded();
-    this.#sendDraft(this.draft);
+    const { title, text } = this.drafts.get(this.draft);
+    const isCommand = !title && REMIND_COMMAND.test(text);
+    if (isCommand || isForLater) this.#askForTime(this.draft, isCommand, isForLater);
+    else this.#sendDraft(this.draft);
+  }
+
+  async #askForTime(place, isCommand, isForLater) {
+    const { board, drafts } = this;
+    const draft = drafts.get(place);
+    if (!(draft.title + draft.text).trim() && !draft.files.length) return;
+    const cleared = () => draft.title && place === this.draft && this.ask.reset();
+    const source = { board, drafts, place, root: this.chainRoot(), cleared };
+    const dialogs = await orOfferReload(import('../later/draft.js'));
+    const schedule = () => dialogs.askToSchedule(source);
+    if (!dialogs || place !== this.draft) return;
+    if (isCommand) dialogs.askAboutRemindCommand(source, isForLater ? schedule : () => this.#sendDraft(place));
+    else schedule();
   }
 
   #sendDraft(place) {

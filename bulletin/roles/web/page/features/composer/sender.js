@@ -69,8 +69,8 @@ export class Sender {
 
   /** The offline copy lacks the marks as unread that were set or removed without a connection. */
   #applyUnsentMarks() {
-    for (const { name, markedRoot, fields, target } of this.outbox.changes()) {
-      if (markedRoot) this.board.unread.setMarked(name, markedRoot, !fields.remove, target.seq);
+    for (const { name, markedRoot, fields } of this.outbox.changes()) {
+      if (markedRoot) this.board.unread.setMarked(name, markedRoot, !fields.remove);
     }
   }
 
@@ -107,12 +107,12 @@ export class Sender {
   }
 
   /**
-   * Marks a thread as unread at one of its posts, or undoes that.
-   * @type {(name: string, root: number, isMarked: boolean, seq?: number) => void}
+   * Marks a thread as unread, or undoes that.
+   * @type {(name: string, root: number, isMarked: boolean) => void}
    */
-  setThreadUnread = (name, root, isMarked, seq = root) => {
-    this.board.unread.setMarked(name, root, isMarked, seq);
-    this.change('mark_thread_unread', { channel: name.slice(1), seq }, { remove: !isMarked },
+  setThreadUnread = (name, root, isMarked) => {
+    this.board.unread.setMarked(name, root, isMarked);
+    this.change('mark_thread_unread', { channel: name.slice(1), seq: root }, { remove: !isMarked },
       { markedRoot: root });
   };
 

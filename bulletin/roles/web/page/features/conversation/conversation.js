@@ -11,6 +11,7 @@ import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
 import { withReactions } from '../../model/reactions.js';
 import { withVotes } from '../../model/votes.js';
 import { Chain } from '../../state/chain.js';
+import { savedAfter, savedKey } from '../../state/later.js';
 import { ReplyCounts } from '../../state/reply-counts.js';
 import { ThreadLines } from '../../state/thread-lines.js';
 import { placesWithDrafts } from '../../state/writing/draft-storage.js';
@@ -26,6 +27,7 @@ export class Conversation {
   /**
    * name: '#geral' or '@bia'. changed() is called when there is something else to see.
    * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back; vote(post, choices) votes.
+   * pollSwitch(post) returns the function that closes or reopens a poll, if the user may.
    * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
    * isReadOnly() says whether the contact rule forbids writing here.
    * `root`: that chain's first post, if it is known.
@@ -33,7 +35,8 @@ export class Conversation {
    * `isThreaded`: the channel is.
    */
   constructor(name, { board, log, sender, changed, actions, react, vote, pins, missing, chain, root,
-    isThreaded = false, isReadOnly = () => false, standIns = () => [] }) {
+    isThreaded = false, isReadOnly = () => false, standIns = () => [], pollSwitch = () => undefined }) {
+    this.pollSwitch = pollSwitch;
     this.standIns = standIns;
     this.linked = null; // the number of the post at which it was started
     this.isReadOnly = isReadOnly;
@@ -272,6 +275,7 @@ export class Conversation {
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
     if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
     if (event === 'settings' && this.posts.items.length) this.#drawSoon(); // a block folds posts
+    if (event === 'later') this.#drawSoon();
     const changesLines = change.news || (event === 'thread' && change.channel === channel);
     if (changesLines && this.foldsReplies) this.#drawSoon();
     if (post?.responde) this.counts?.follow(post, event === 'edit');
@@ -487,6 +491,7 @@ export class Conversation {
         .filter((post) => post?.seq < this.posts.first);
       board.recent.keep(placeKey(name, this.chain?.first), { ...this.posts, roots });
     }
+    const saved = savedAfter(board, this.sender.outbox.changes());
     const context = {
       me, people, channels: board.labels(name), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
       sender: this.sender,
@@ -495,6 +500,8 @@ export class Conversation {
       vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),
       look: (number) => this.look(number),
       isPinned: (post) => this.pins.has(post),
+      isSaved: (post) => !post.deleted && saved.has(savedKey(post)),
+      pollSwitch: this.pollSwitch,
       repliesTo: (post) => this.counts?.of(post),
       linkToReplies: (post) => {
         const [count, hasDraft] = [this.counts?.of(post), context.hasDraft(post.seq)];

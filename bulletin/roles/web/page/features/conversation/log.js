@@ -4,7 +4,7 @@ import { renderings } from '../../api/renderings.js';
 import { bisect } from '../../basics/bisect.js';
 import { arrange, element, icon, patch } from '../../basics/dom.js';
 import { dateFormatter, language, wanted } from '../../basics/locale.js';
-import { onThisPage } from '../../basics/page-url.js';
+import { onThisPage, withFullLink } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
@@ -19,6 +19,7 @@ import { displayName, hasName } from '../../model/names/directory.js';
 import { hueOf } from '../../model/names/hues.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
+import { isReminder } from '../../model/posts.js';
 import { acceptanceOf, questionBlocks } from '../../model/questions.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
@@ -282,11 +283,11 @@ function update(child, row, context) {
   if (row.collapsed) return showCollapsed(child, row.collapsed.length);
   const { post } = row;
   if (isFolded(post)) return showFolded(child, row, context);
-  const marks = post && [context.isPinned(post), context.linkToReplies(post), context.isByStaff(post),
+  const marks = post && [context.isPinned(post), context.isSaved(post), context.linkToReplies(post), context.isByStaff(post),
     isByTeacher(post), context.hasAskedAnonymously(post), Boolean(context.question),
     isAccepted(post, context) && acceptanceOf(context.question)];
   child.classList.toggle('accepted', isAccepted(post, context));
-  child.classList.toggle('first', row.first || Boolean(marks?.[0] || child.wasFolded));
+  child.classList.toggle('first', row.first || Boolean(marks?.[0] || marks?.[1] || child.wasFolded));
   const text = post ? post.message : row.entry.text;
   const called = text && timesCalled(text, highlightedUser(post, context), context.people, post?.todos); // other names may become known
   const number = post ? post.responde : row.entry.reply;
@@ -371,7 +372,7 @@ function content(row, context, shown, oldText) {
   const typed = post ? (post.enquete?.pergunta ?? captionOf(post)) : row.entry.text;
   const answered = number && context.isChannel ? context.answered(number) : undefined;
   const [, rest] = splitMention(typed, answered?.user, post);
-  const text = rest.trim() || files.length ? rest : typed;
+  const text = post && isReminder(post) ? withFullLink(typed) : rest.trim() || files.length ? rest : typed;
   const time = new Date(row.time * 1000);
   const name = displayName(row.author);
   const hasTitle = Boolean(context.question) && !number;
@@ -386,6 +387,7 @@ function content(row, context, shown, oldText) {
       ...importedTag(post),
       isAccepted(post, context) ? acceptanceTag(context.question) : '',
       ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
+      post && context.isSaved(post) ? element('span', { className: 'pin-mark saved' }, icon(DRAWINGS.savePost), say('saved')) : '',
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
     ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle }, oldText)] : []),

@@ -11,7 +11,8 @@ import { splitMention } from '../../model/formatting/mention.js';
 import { hasClasses, isAmongColleagues, isTeam } from '../../model/names/teachers.js';
 import { targetOf, withChanges } from '../../model/pending.js';
 import { rootOf } from '../../model/places.js';
-import { place, writtenAt } from '../../model/posts.js';
+import { isReminder, place, writtenAt } from '../../model/posts.js';
+import { hasLater, savedAfter, savedKey } from '../../state/later.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { orOfferReload } from '../../widgets/lazy.js';
@@ -19,7 +20,6 @@ import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { askToReveal } from '../person/reveal.js';
-import { say as sayOfLines } from './sentences.js';
 import { openSheet } from './sheet.js';
 
 /** How long a post can be changed without a password. The board's clock may be a little ahead. */
@@ -56,12 +56,9 @@ export class PostActions {
     const { name, archived, chain, question: asked } = conversation;
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
     const writes = !archived && !onlyReads && !contactNotice && !board.isRemoved(name);
-    // Such a mark makes no post unread.
-    const isKept = board.foldsReplies(name);
     const isCounted =
-      (isKept || (!board.isOwn(post) && !post.imported)) &&
-      !archived &&
-      !board.isMuted(post.channel ?? '');
+      (!board.isOwn(post) || isReminder(post)) && !post.imported && !archived && !board.isMuted(post.channel ?? '');
+    const isSaved = savedAfter(board, this.sender.outbox.changes()).has(savedKey(post));
     // In a thread of questions, the mark is on the first post.
     const marksThread = board.isThreaded(name) ? asked : isTeam();
     const link = (isChain = false) =>
@@ -82,6 +79,11 @@ export class PostActions {
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
       markUnread:
         (!chain || marksThread) && isCounted && (() => this.#markUnread(asked ?? post, conversation)),
+      [isSaved ? 'unsave' : 'savePost']:
+        hasLater(board) && (() => this.sender.change('save', post, { remove: isSaved })),
+      remind:
+        hasLater(board) &&
+        (async () => (await orOfferReload(import('../later/remind.js')))?.askToRemind(board, post)),
       seenBy:
         moderates &&
         !post.imported &&
@@ -150,6 +152,13 @@ export class PostActions {
   react = (post, emoji, remove = post.reacoes?.[emoji].includes(this.board.user)) =>
     this.sender.change('react', post, { emoji, remove });
 
+  /** @param {Post} post Returns the function that closes or reopens its poll, if the user may. */
+  pollSwitch(post) {
+    const { board, sender, topic } = this;
+    if (!board.supports('close_poll') || !(topic.moderates || board.isOwn(post))) return undefined;
+    return () => sender.change('close_poll', post, { reopen: Boolean(post.enquete?.encerrada) });
+  }
+
   /** @param {Conversation} conversation */
   editLast(conversation) {
     const { board: { user }, sender: { outbox } } = this;
@@ -186,17 +195,8 @@ export class PostActions {
     const { name, posts, chain } = conversation;
     conversation.keepsMark = true; // else a thread's first redraw, which is delayed, could remove the mark
     const root = chain?.first || rootOf(post) || post.seq;
-    const isKept = this.board.foldsReplies(name);
-    const first = isKept && (chain?.root ?? conversation.answered(root));
-    // The board keeps no mark for a thread whose first post is deleted. If that post has expired, the
-    // thread begins with a reply. So may the offline copy of a long thread, whose first post still exists.
-    const hasExpired = first?.responde && (posts.atStart || !conversation.isCopy);
-    if (isKept && !first?.deleted && !hasExpired) {
-      this.sender.setThreadUnread(name, root, true, post.seq);
-      return toast(sayOfLines('kept'));
-    }
     if (chain) replacePlace(address(name)); // an open thread would be read again at once
-    if (isKept) this.board.unread.markThreadUnread(name, post, root);
+    if (this.board.foldsReplies(name)) this.board.unread.markThreadUnread(name, post, root);
     else if (!this.board.isThreaded(name)) this.board.unread.markUnread(name, post.seq, posts.items);
     else this.sender.setThreadUnread(name, post.seq, true);
     savePositions(this.board);

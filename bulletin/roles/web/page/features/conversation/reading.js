@@ -21,6 +21,9 @@ export const isCovered = () =>
   // This runs in each frame of scrolling, and a selector would search all posts.
   [...document.getElementsByTagName('dialog')].some((dialog) => dialog.matches('[open]:not(.beside)'));
 
+/** The user has left the conversation, so the next visit reads what they marked as unread. */
+export const endHold = () => session.remove(HOLD);
+
 export class Reading {
   /** @type {number | null} The line "new posts" follows this number. */
   line = null;
@@ -55,9 +58,9 @@ export class Reading {
     this.log = log;
     this.chain = chain;
     this.isThreaded = isThreaded;
-    const [held, position] = JSON.parse(session.get(HOLD) ?? '[]');
-    if (held === name) this.#held = position;
-    else session.remove(HOLD);
+    const [held, position, heldChain] = JSON.parse(session.get(HOLD) ?? '[]');
+    if (held !== name) endHold();
+    else if (!chain || chain.seq === heldChain) this.#hold(position);
   }
 
   /** It is null while neither the board nor this browser has told it. */
@@ -93,7 +96,7 @@ export class Reading {
 
   /** Whether a mark as unread keeps the conversation from being read. Reading on elsewhere ends that. */
   get isHeld() {
-    return !this.chain && this.#held === this.board.unread.readTo(this.name);
+    return this.#held === this.board.unread.readTo(this.name);
   }
 
   get #isAnnouncements() {
@@ -101,14 +104,20 @@ export class Reading {
   }
 
   hold() {
-    this.#held = this.board.unread.readTo(this.name);
-    session.set(HOLD, JSON.stringify([this.name, this.#held]));
+    if (this.chain && this.isThreaded) return; // there, a thread has a mark of its own
+    this.#hold(this.board.unread.readTo(this.name));
     if (!this.chain) this.line = this.#held;
+  }
+
+  /** @param {number} position */
+  #hold(position) {
+    this.#held = position;
+    session.set(HOLD, JSON.stringify([this.name, position, this.chain?.seq]));
   }
 
   release() {
     this.#held = null;
-    session.remove(HOLD);
+    endHold();
   }
 
   noteAbsence() {

@@ -9,7 +9,6 @@ export const say = sentenceTable({
   newReplies: ['{number} new reply', '{number} new replies'],
   newForYou: ['{number} new reply for you', '{number} new replies for you'],
   marked: 'Marked as unread',
-  kept: 'Marked as unread. Home lists this thread until you open it.',
   draft: 'Draft',
   people: ['{number} person', '{number} people'],
 });

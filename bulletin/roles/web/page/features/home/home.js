@@ -10,10 +10,11 @@ import { newCount, showCount } from '../../widgets/count.js';
 import { CHECK } from '../../widgets/drawings.js';
 import { reason } from '../../widgets/question.js';
 import { orOfferReload } from '../../widgets/lazy.js';
+import { LaterLinks } from '../later/links.js';
 import { say as sayOfReports } from '../reports/notice.js';
 import { isUnread } from '../sidebar/next-unread.js';
 import { threadAddress } from '../threads/card.js';
-import { conversationRow, keptRow, postRow, questionRow, reportsRow } from './rows.js';
+import { conversationRow, draftRow, postRow, questionRow, reportsRow } from './rows.js';
 import { Section } from './section.js';
 import { say } from './sentences.js';
 
@@ -56,7 +57,7 @@ export class Home {
     this.board = state.store;
     this.sender = sender;
     const names = /** @type {const} */ (
-      ['announcements', 'waiting', 'private', 'mine', 'mentions', 'kept', 'channels']);
+      ['announcements', 'waiting', 'private', 'mine', 'mentions', 'drafts', 'channels']);
     this.sections = Object.fromEntries(names.map((name) => [name, new Section(name, say(name), this.#draw)]));
     const nodes = names.map((name) => this.sections[name].node);
     this.sections.mine.node.append(this.#unfold);
@@ -65,7 +66,8 @@ export class Home {
       event.preventDefault(); // the row's address would add an entry to the history
       part('reports-open').click();
     };
-    this.#node.append(this.#notice, this.#next, this.reports.node, this.#empty);
+    this.later = new LaterLinks(this.board);
+    this.#node.append(this.#notice, this.later.node, this.#next, this.reports.node, this.#empty);
     this.#node.append(element('div', { className: 'columns' },
       ...[nodes.slice(0, 2), nodes.slice(2, 6), nodes.slice(6)].map((each) => element('div', {}, ...each))));
     part('home-open').append(element('span', { className: 'hash' }, icon(HOUSE)),
@@ -184,7 +186,8 @@ export class Home {
     this.#drawPrivate();
     const mine = this.#drawMine();
     if (hasMentions) this.#drawMentions([...waiting, ...mine]);
-    this.sections.kept.show(this.state.kept.threads.map((thread) => keptRow(board, thread)));
+    this.sections.drafts.show(this.state.drafts.threads.map((thread) => draftRow(board, thread)));
+    this.later.show();
     this.#drawChannels();
     this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
     if (hadFocus && !this.#node.contains(document.activeElement)) this.#node.focus();
@@ -237,7 +240,7 @@ export class Home {
     const { board, board: { unread } } = this;
     const names = [...unread.posts.keys()].filter((name) => isUnread(board, name));
     const rows = names
-      .filter((name) => !this.#isAnnouncements(name) && unread.countPosts(name) > unread.forUser(name))
+      .filter((name) => !this.#isAnnouncements(name) && unread.count(name) > unread.forUser(name))
       .sort((a, b) => board.shown(a).localeCompare(board.shown(b)))
       .map((name) => conversationRow(board, name, unread.count(name), false));
     this.sections.channels.show(rows, { first: FEW_CHANNELS });

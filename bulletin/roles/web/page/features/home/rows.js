@@ -17,6 +17,7 @@ import { importedTag } from '../../widgets/posts/imported.js';
 import { previewKey, renderedExcerpt } from '../../widgets/posts/preview.js';
 import { withFormulas } from '../../widgets/posts/rendered.js';
 import { REPORTS_ADDRESS, say as sayOfReports } from '../reports/notice.js';
+import { say as sayOfSidebar } from '../sidebar/sentences.js';
 import { stateTag, threadAddress, titleOf } from '../threads/card.js';
 import { say } from './sentences.js';
 
@@ -90,20 +91,19 @@ export function postRow(board, { post, key = keyOf(post), root, count = 0, isCal
 }
 
 /**
- * A thread that is marked as unread, or has a draft.
+ * A thread that has a draft.
  * @param {Store} board
- * @param {import('../../state/home/kept.js').Kept['threads'][0]} thread
+ * @param {import('../../state/home/drafts.js').ThreadDrafts['threads'][0]} thread
  * @returns {Row}
  */
-export function keptRow(board, { key, name, seq, post, hasDraft }) {
-  const [place, state] = [board.shown(name), say(hasDraft ? 'draft' : 'marked')];
+export function draftRow(board, { key, name, seq, post }) {
+  const place = board.shown(name);
   const time = post ? ago(writtenAt(post)) : '';
   return {
     key,
     href: threadAddress(board, { channel: name.slice(1), seq }),
-    version: post ? previewKey(post, place, state, time) : place + state,
+    version: post ? previewKey(post, place, time) : place,
     draw: () => [
-      span('context', state),
       ...headline(post ? renderedExcerpt(post, EXCERPT_LENGTH) : say('thread'), 0),
       facts(place, post ? author(post) : [], time),
     ],
@@ -138,8 +138,10 @@ export const conversationRow = (board, name, count, isForUser) => ({
   key: name,
   href: address(name),
   version: `${count} ${board.shown(name)}`,
-  draw: () =>
-    headline(span('name', name[0] === '@' ? avatar(name.slice(1)) : '', board.shown(name)), count, isForUser),
+  draw: () => {
+    const title = name === `@${board.user}` ? sayOfSidebar('notes') : board.shown(name);
+    return headline(span('name', name[0] === '@' ? avatar(name.slice(1)) : '', title), count, isForUser);
+  },
 });
 
 /** @type {(count: number) => Row} Screens get projected, so it has only the number of the open reports. */

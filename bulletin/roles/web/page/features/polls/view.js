@@ -3,7 +3,7 @@
 
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
-import { element, icon } from '../../basics/dom.js';
+import { element, icon, patch } from '../../basics/dom.js';
 import { collator } from '../../basics/locale.js';
 import { parts } from '../../model/formatting/markup.js';
 import { withMarkedNames } from '../../model/formatting/direction.js';
@@ -21,6 +21,7 @@ const TICK = 'M5.5 10.5l3 3 6-7';
  * @property {string} me
  * @property {boolean} archived
  * @property {(post: Post) => boolean} hasAskedAnonymously In that thread, a vote would show the user's name.
+ * @property {(post: Post) => (() => void) | undefined} pollSwitch Closes or reopens it, if the user may.
  * @property {(post: Post, choices: number[]) => void} vote
  */
 
@@ -62,6 +63,8 @@ class PollView {
   #fetchedVotes = {};
   #reloadVotes = coalesced(() => this.#fetchVotes());
   #total = element('span');
+  #help = element('p', { className: 'muted' });
+  #switch = element('button', { type: 'button', className: 'plain switch' });
   #showVotes = element('button', { type: 'button', className: 'plain', 'aria-haspopup': 'dialog', onclick: () => this.#openVoters() }, say('showVotes'));
   #voters = element('div', { className: 'poll-voters', tabIndex: 0, role: 'group', 'aria-label': say('votesTitle') });
 
@@ -77,9 +80,9 @@ class PollView {
       element('span', { className: 'mark' }, icon(TICK)), withFormulas(text),
       element('span', { className: 'count', 'aria-hidden': 'true' }), element('span', { className: 'spoken' })));
     this.element = element('div', { className: varias ? 'poll multiple' : 'poll', role: 'group', 'aria-label': withoutMarks(pergunta) },
-      element('p', { className: 'muted' }, `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`),
+      this.#help,
       ...this.options.flatMap((button, index) => [button, ...linksIn(opcoes[index])]),
-      element('footer', { className: 'muted' }, this.#total, this.#showVotes));
+      element('footer', { className: 'muted' }, this.#total, this.#showVotes, this.#switch));
     views.set(this.element, this);
   }
 
@@ -90,11 +93,15 @@ class PollView {
   update(post, context) {
     this.post = post;
     this.context = context;
-    const { contagens, votantes } = post.enquete;
+    const { contagens, votantes, varias, encerrada: isClosed = false } = post.enquete;
+    const help = isClosed ? say('closed') : `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`;
+    patch(this.#help, { textContent: help });
+    const onclick = (!context.archived && context.pollSwitch(post)) || null;
+    patch(this.#switch, { hidden: !onclick, textContent: say(isClosed ? 'reopen' : 'close'), onclick });
     for (const user of Object.keys(post.enquete.votos)) shownUsers.add(user);
     const chosen = this.#chosen();
     this.options.forEach((button, index) => {
-      button.disabled = context.archived || context.hasAskedAnonymously(post);
+      button.disabled = isClosed || context.archived || context.hasAskedAnonymously(post);
       button.setAttribute('aria-pressed', chosen.includes(index + 1));
       button.style.setProperty('--share', `${votantes && (100 * contagens[index]) / votantes}%`);
       button.querySelector('.count').textContent = contagens[index];

@@ -19,7 +19,7 @@ export const withDrafts = ({ user }) => placesWithDrafts(user).map((place) => pa
 const groupsOf = (board) => [...board.groups.keys()].filter((channel) => board.channels.get(channel) || withDrafts(board).includes(`#${channel}`)).map((channel) => `#${channel}`);
 
 /** @type {(board: Store) => string[]} While the user is alone, the list has the hint to invite people. */
-export const notesOf = (board) => (board.isAlone ? [] : [`@${board.user}`]);
+export const notesOf = (board) => [`@${board.user}`].filter((name) => !board.isAlone || board.unread.count(name));
 
 /**
  * Returns the latest conversations, those with unread posts or a draft, and the open one. The latest comes first.

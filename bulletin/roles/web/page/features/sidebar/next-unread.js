@@ -44,9 +44,8 @@ export class NextUnread {
     if (step < 0) all.reverse();
     const names = [...new Set([...all.slice(Math.max(0, all.indexOf(current))), ...all])]
       .filter((name) => isUnread(board, name));
-    // A team's marks are kept for later.
     const hasOwnNews = (/** @type {string} */ name) => unread.countOutsideThreads(name) > 0
-      || (name !== current && !board.foldsReplies(name) && unread.marked(name).length > 0);
+      || (name !== current && unread.marked(name).length > 0);
     /** @type {(Place & {newest: number})[]} */
     const candidates = [
       ...names.flatMap((name) =>

@@ -4,7 +4,7 @@
 import { QUOTE_CHARACTERS_MAX } from '../../basics/limits.js';
 import { spread } from '../../basics/spread.js';
 import { rootOf } from '../../model/places.js';
-import { Kept } from './kept.js';
+import { ThreadDrafts } from './drafts.js';
 import { Mentions } from './mentions.js';
 import { Spaces } from './spaces.js';
 
@@ -26,10 +26,9 @@ export class HomeState {
     this.store = store;
     this.spaces = new Spaces(store, unsent);
     this.mentions = new Mentions(store);
-    this.kept = new Kept(store);
+    this.drafts = new ThreadDrafts(store);
     const refreshSoon = spread(() => this.refresh(), () => store.online);
     store.onChange(({ event }) => {
-      if (event === 'thread' && this.isOpen) this.kept.refresh(); // the user's own mark, from another device
       if (!store.isLoaded || !['loaded', 'settings', 'channels', 'channel', 'counts'].includes(event)) return;
       const before = this.#membership;
       this.#membership = this.#currentMembership();
@@ -50,8 +49,8 @@ export class HomeState {
 
   /** Reads whatever is outdated. The sidebar and the offline copy need the spaces even if Home is closed. */
   refresh() {
-    const { spaces, mentions, kept, isOpen } = this;
-    return Promise.all([spaces.rows.refresh(), isOpen && mentions.rows.refresh(), isOpen && kept.refresh()]);
+    const { spaces, mentions, drafts, isOpen } = this;
+    return Promise.all([spaces.rows.refresh(), isOpen && mentions.rows.refresh(), isOpen && drafts.refresh()]);
   }
 
   /** @param {boolean} isOpen Whether the user has gone to Home, or else to a conversation. */
@@ -82,20 +81,20 @@ export class HomeState {
   }
 
   snapshot() {
-    const { spaces, mentions, kept } = this;
+    const { spaces, mentions, drafts } = this;
     return {
       channels: spaces.channels,
       spaces: spaces.snapshot(),
       mentions: mentions.rows.snapshot(),
-      kept: kept.rows.snapshot(),
+      drafts: drafts.rows.snapshot(),
     };
   }
 
-  /** @param {ReturnType<HomeState['snapshot']>} snapshot One from version 1.4.0 lacks `kept`. */
-  restore({ channels, spaces, mentions, kept = [] }) {
+  /** @param {ReturnType<HomeState['snapshot']>} snapshot One from version 1.5.0 lacks `drafts`. */
+  restore({ channels, spaces, mentions, drafts = [] }) {
     this.spaces.channels = channels;
     for (const row of spaces) this.spaces.rows.put(row);
     for (const row of mentions) this.mentions.rows.put(row);
-    for (const row of kept) this.kept.rows.put(row);
+    for (const row of drafts) this.drafts.rows.put(row);
   }
 }

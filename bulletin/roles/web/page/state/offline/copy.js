@@ -145,7 +145,7 @@ export class OfflineCopy {
     const posts = fitting.flatMap(([, { items }]) => items);
     keepOnlyPictures(new Set(posts.flatMap(({ arquivos = [] }) => arquivos.map(({ id }) => id))));
     const home = this.home.snapshot();
-    const onHome = [...home.spaces, ...home.mentions, ...home.kept].map(({ post }) => post);
+    const onHome = [...home.spaces, ...home.mentions, ...home.drafts].map(({ post }) => post);
     /** @type {Copy} */
     const copy = {
       format: FORMAT,

@@ -8,6 +8,7 @@ import { isTeam } from '../../model/names/teachers.js';
 import {
   LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf,
 } from '../../model/places.js';
+import { isReminder } from '../../model/posts.js';
 import { fromBounds, overlaps, sizeOf, withNumber, without } from '../../model/ranges.js';
 import { isForUser, notifies } from './attention.js';
 import { Positions } from './positions.js';
@@ -21,7 +22,6 @@ const LIVE_ROOTS_MAX = 2000;
  * @property {Set<number>} [named] Includes those of `mentions` that have the user's name.
  * @property {Set<number>} [toAll] Includes those of `mentions` that mention everybody.
  * @property {number[]} [marked] The threads that the user has marked as unread.
- * @property {Record<number, number>} [markedPosts] The post at which each of those was marked.
  * @property {number} newest The last post that was considered for an alert.
  */
 
@@ -74,8 +74,7 @@ export class Unread {
     }), (key) => parsePlace(key).root === undefined && this.positions.all.get(key) === asked.get(key));
     this.posts = new Map(
       [...states].map(([name, {
-        read, ranges = [], mentions = [], roots = [], marked = [], marked_posts: markedPosts = marked, named,
-        to_all: toAll,
+        read, ranges = [], mentions = [], roots = [], marked = [], named, to_all: toAll,
       }]) => [
         name,
         {
@@ -84,7 +83,6 @@ export class Unread {
           named: new Set(named),
           toAll: new Set(toAll),
           marked,
-          markedPosts: Object.fromEntries(marked.map((root, index) => [root, markedPosts[index]])),
           newest: Math.max(read, ranges.at(-1) ?? 0, before.get(name)?.newest ?? 0),
         },
       ]),
@@ -136,8 +134,8 @@ export class Unread {
   }
 
   /** @param {ThreadEvent} event */
-  #applyThread({ channel, seq: root, following, read, marked = false, marked_reply: markedPost }) {
-    this.setMarked(`#${channel}`, root, marked, markedPost);
+  #applyThread({ channel, seq: root, following, read, marked = false }) {
+    this.setMarked(`#${channel}`, root, marked);
     const key = placeKey(`#${channel}`, root);
     this.setFollowing(channel, root, following);
     // Posts that were flagged before the user unfollowed may have arrived after the recount for that.
@@ -155,9 +153,8 @@ export class Unread {
     if (before === undefined ? following === UNFOLLOWED : before !== following) this.#recount();
   };
 
-  /** @type {(name: string, root: number, isMarked: boolean, seq?: number) => void} */
-  setMarked = (name, root, isMarked, seq = root) => {
-    if (isMarked) (this.#of(name).markedPosts ??= {})[root] = seq;
+  /** @type {(name: string, root: number, isMarked: boolean) => void} */
+  setMarked = (name, root, isMarked) => {
     const others = this.marked(name).filter((each) => each !== root);
     this.#of(name).marked = isMarked ? [...others, root] : others;
   };
@@ -187,7 +184,7 @@ export class Unread {
   }
 
   /** @param {Post} post */
-  #isOwn = (post) => this.store.isOwn(post);
+  #isOwn = (post) => this.store.isOwn(post) && !isReminder(post);
 
   /**
    * Counts somebody else's post, and returns false if it is read, deleted, imported or blocked.
@@ -318,7 +315,6 @@ export class Unread {
   /**
    * Makes a thread unread from one of its posts on, with the later posts that were seen only in the list.
    * Unlike `markUnread`, it keeps what was read between the channel's position and that post.
-   * This stands in for `mark_thread_unread` if the thread's first post is gone.
    * @param {string} name
    * @param {Post} post
    * @param {number} root
@@ -483,10 +479,6 @@ export class Unread {
   /** @type {(name: string) => number[]} */
   marked = (name) => (this.store.readsInThreads(name) && this.posts.get(name)?.marked) || [];
 
-  /** @type {(name: string, root: number) => number} Returns the post at which a thread is marked, or 0. */
-  markedPost = (name, root) =>
-    (this.marked(name).includes(root) ? this.#of(name).markedPosts?.[root] ?? root : 0);
-
   /** @type {(name: string) => number} Counts what scrolling through the conversation can read. */
   countOutsideThreads = (name) =>
     this.countPosts(name) - [...this.threadsForUser(name).values()].flat().length;
@@ -536,7 +528,8 @@ export class Unread {
   /** @param {Post} post */
   has(post) {
     // An own message has a number of another inbox.
-    return post.src !== this.store.user && this.#has(placeOf(post, this.store.user), post.seq);
+    const { user } = this.store;
+    return (post.src !== user || post.dst === user) && this.#has(placeOf(post, user), post.seq);
   }
 
   /** @type {(name: string, seq: number) => boolean} */

@@ -1,5 +1,5 @@
 // @ts-check
-// The threads that a member of a team has kept for later: those marked as unread, and those with a draft.
+// The threads in which a member of a team has a draft.
 
 import { ignoreRefusal, read } from '../../api/ask.js';
 import { isTeam } from '../../model/names/teachers.js';
@@ -7,9 +7,9 @@ import { parsePlace, placeKey } from '../../model/places.js';
 import { placesWithDrafts } from '../writing/draft-storage.js';
 import { LiveRows, keyOf } from './live-rows.js';
 
-const LOADED_MAX = 30; // threads; each takes up to two requests
+const LOADED_MAX = 30; // threads; each takes a request
 
-export class Kept {
+export class ThreadDrafts {
   /** The posts that were last asked for. An expired one stays missing, and is not asked for again. */
   #asked = new Set();
 
@@ -26,29 +26,20 @@ export class Kept {
     });
   }
 
-  /**
-   * `seq` is the number of the marked post, or else of the thread's first post.
-   * `post` is that post. If it is deleted, blocked or not loaded, the first post stands in for it.
-   */
+  /** `post` is the thread's first post, unless it is deleted, blocked or not loaded. */
   get threads() {
-    const { channels, unread, user } = this.store;
+    const { channels, user } = this.store;
     if (!isTeam()) return [];
-    const drafts = placesWithDrafts(user);
-    const marks =
-      [...unread.posts.keys()].flatMap((name) => unread.marked(name).map((root) => placeKey(name, root)));
     const posts = new Map(this.rows.all.map(({ post }) => [keyOf(post), post]));
-    return [...new Set([...marks, ...drafts])].flatMap((key) => {
+    return [...new Set(placesWithDrafts(user))].flatMap((key) => {
       const { name, root } = parsePlace(key);
       if (!root || !channels.has(name.slice(1))) return [];
-      const seq = unread.markedPost(name, root) || root;
-      const post = posts.get(placeKey(name, seq)) ?? this.#saved(name, seq) ?? posts.get(key)
-        ?? this.#saved(name, root);
-      return { key, name, seq, post, hasDraft: drafts.includes(key) };
+      return { key, name, seq: root, post: posts.get(key) ?? this.#copied(name, root) };
     });
   }
 
-  /** @type {(name: string, seq: number) => Post | undefined} Offline, a newly kept post can't be loaded. */
-  #saved = (name, seq) => {
+  /** @type {(name: string, seq: number) => Post | undefined} Offline, a new draft's post can't be loaded. */
+  #copied = (name, seq) => {
     const { recent, isBlocked } = this.store;
     if (this.rows.byKey.has(placeKey(name, seq))) return undefined;
     const post = recent.find(name, seq)?.items.find((each) => each.seq === seq);
@@ -56,8 +47,7 @@ export class Kept {
   };
 
   get #wanted() {
-    const threads = this.threads.slice(0, LOADED_MAX);
-    return [...new Set(threads.flatMap(({ key, name, seq }) => [key, placeKey(name, seq)]))];
+    return this.threads.slice(0, LOADED_MAX).map(({ key }) => key);
   }
 
   refresh() {

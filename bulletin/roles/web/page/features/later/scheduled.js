@@ -1,0 +1,101 @@
+// @ts-check
+// The list of scheduled posts and reminders, and the dialogs that edit, send and cancel them.
+
+import { writeOnce } from '../../api/write-once.js';
+import { copy, element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { beginning } from '../../basics/text.js';
+import { captionOf } from '../../model/caption.js';
+import { listedName, withLines } from '../../model/files.js';
+import { destinationOf } from '../../state/later.js';
+import { question } from '../../widgets/question.js';
+import { say as sayOfLinks } from './links.js';
+import { LiveList } from './list.js';
+import { say } from './sentences.js';
+import { TimeFields, describeTime, refusal, textField } from './time-fields.js';
+
+const QUOTED_LENGTH = 200;
+
+/** @typedef {import('../../state/store.js').Store} Store */
+/** @typedef {Replies.ScheduledPost} Entry */
+
+/** @param {Entry} entry */
+const textOf = ({ message, files }) => captionOf({ message, arquivos: files });
+
+/** @param {Entry} entry */
+const quoted = (entry) => beginning(textOf(entry), QUOTED_LENGTH);
+
+/** @type {(board: Store, entry: Entry) => void} */
+function edit({ user }, entry) {
+  const { number, at, weekly: isWeekly, about, files = [] } = entry;
+  const text = textField(textOf(entry));
+  const time = new TimeFields(new Date(at * 1000), { mayRepeat: !about && !files.length, isWeekly });
+  const send = async () => {
+    const message = withLines(text.input.value, files);
+    if (!message.trim()) throw refusal('noText');
+    // An unchanged time is not sent. It may be past, or belong to another time zone.
+    await writeOnce('reschedule', { user, number, message, ...(time.isChanged && time.read()) });
+  };
+  question({ title: sayCommon('edit'), details: [text.node, time.node], button: sayCommon('save'), send });
+}
+
+/** @type {(board: Store, entry: Entry) => void} */
+const sendNow = (board, entry) => question({
+  title: say('sendQuestion', { place: board.shown(destinationOf(entry)) }),
+  help: quoted(entry),
+  details: entry.weekly && !entry.stopped ? [element('p', {}, say('staysWeekly'))] : [],
+  button: say('sendNow'),
+  send: () => writeOnce('send_scheduled', { user: board.user, number: entry.number }),
+});
+
+/** @type {(board: Store, entry: Entry) => void} */
+const cancel = ({ user }, entry) => question({
+  title: say('cancelQuestion'),
+  help: quoted(entry),
+  button: sayCommon('delete'),
+  isDestructive: true,
+  send: () => writeOnce('unschedule', { user, number: entry.number }),
+});
+
+/** @type {(board: Store, entry: Entry) => (Node | string)[]} */
+function draw(board, entry) {
+  const { number, dst, reply, at, weekly, files = [], stopped, problem, explanation } = entry;
+  const [name, isReminder] = [destinationOf(entry), dst === board.user];
+  const place = board.shown(name);
+  const textId = `scheduled-${number}`;
+  /** @type {(action: string, label: string, act: typeof edit) => HTMLElement} */
+  const button = (action, label, act) => element('button',
+    { type: 'button', className: 'plain', name: action, 'aria-describedby': textId,
+      onclick: () => act(board, entry) },
+    label);
+  const copyButton = button('copy', sayCommon('copyText'), () => {
+    copyButton.textContent = sayCommon(copy(textOf(entry)) ? 'copied' : 'notCopied');
+  });
+  const hasNoDestination = problem === 'channel_was_deleted' || board.isErased(name);
+  return [
+    element('h3', {}, isReminder ? say('reminder') : reply && !dst ? say('inThread', { place }) : place),
+    element('p', { className: stopped ? 'muted' : 'due' }, describeTime(at, weekly)),
+    element('p', { className: 'error' },
+      explanation ? say(stopped ? 'stopped' : 'skipped', { problem: explanation }) : ''),
+    element('p', { id: textId, className: 'waiting-text', dir: 'auto' }, textOf(entry)),
+    element('p', { className: 'muted' }, files.map(listedName).join(', ')),
+    element('div', { className: 'later-links' },
+      hasNoDestination ? copyButton : button('edit', sayCommon('edit'), edit),
+      hasNoDestination || (isReminder && !stopped) ? '' : button('send', say('sendNow'), sendNow),
+      button('cancel', say('cancel'), cancel)),
+  ];
+}
+
+/**
+ * @param {Store} board
+ * @param {string} [name] A conversation, to list only what is scheduled for it.
+ */
+export function openScheduled(board, name) {
+  const show = () => {
+    const rows = board.scheduled.filter((entry) => !name || destinationOf(entry) === name).map((entry) =>
+      ({ key: `${entry.number}`, version: JSON.stringify(entry), draw: () => draw(board, entry) }));
+    view.show(rows, rows.length ? '' : say('noScheduled'));
+  };
+  const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show);
+  show();
+}

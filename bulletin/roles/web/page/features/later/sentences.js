@@ -1,0 +1,41 @@
+// @ts-check
+// The sentences of the dialogs, which are loaded on demand.
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+export const say = sentenceTable({
+  time: 'Date and time',
+  inAnHour: 'In an hour',
+  tomorrow: 'Tomorrow morning',
+  monday: 'Monday morning',
+  weekly: 'Every week',
+  weeklyFrom: 'Every week, next on {time}',
+  noTime: 'Choose a date and a time.',
+  pastTime: 'That time is past. Choose a later one.',
+  skippedTime: 'That time does not exist, because summer time begins then. Choose another.',
+  text: 'Text',
+  noText: 'The text is empty. Write something first.',
+  schedule: 'Schedule',
+  scheduleHelp: 'To {place}. Until then, only you can see it.',
+  scheduledFor: 'Scheduled for {time}',
+  filesNotReady: 'An attachment is not ready. Close this dialog, and check the attachments.',
+  remindHelp: 'The reminder arrives in your notes to yourself. Nobody else sees it.',
+  remindsAt: 'Reminder on {time}',
+  postAsText: 'Post as text',
+  textQuestion: 'Post this as text?',
+  needsPassword: 'This sets no reminder, because reminders need a password. You can set one in your profile.',
+  needsUpgrade: 'This sets no reminder, because the board’s upgrade is not finished.',
+  noSaved: 'You have no saved posts.',
+  unavailable: 'This post was deleted, or you can no longer read it.',
+  more: 'Show more',
+  noScheduled: 'Nothing is scheduled.',
+  reminder: 'Reminder',
+  inThread: 'A thread in {place}',
+  stopped: 'Not sent. {problem}',
+  skipped: 'Skipped last time. {problem}',
+  sendNow: 'Send now',
+  sendQuestion: 'Send this to {place} now?',
+  staysWeekly: 'It will also be sent at its weekly time.',
+  cancel: 'Cancel sending',
+  cancelQuestion: 'Cancel sending, and delete the text?',
+});

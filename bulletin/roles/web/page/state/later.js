@@ -1,0 +1,43 @@
+// @ts-check
+// Keeps the store's `saved` and `scheduled` current. A user who has neither causes no request.
+
+import { ignoreRefusal, insist, read } from '../api/ask.js';
+import { coalesced } from '../basics/coalesced.js';
+import { language } from '../basics/locale.js';
+
+/** @typedef {import('./store.js').Store} Store */
+/** @typedef {import('../model/pending.js').PostChange} PostChange */
+
+/** @type {(post: {channel?: string, dst?: string}) => string} For a private message, it names the recipient. */
+export const destinationOf = ({ channel, dst }) => (channel ? `#${channel}` : `@${dst}`);
+
+/** @param {import('../model/pending.js').Target} post */
+export const savedKey = (post) => post.seq + destinationOf(post);
+
+/** @param {Store} store Whether the user can save and schedule posts. */
+export const hasLater = (store) => store.proven && store.supports('schedule');
+
+/**
+ * Returns the keys of the saved posts, as they will be after the user's changes.
+ * @type {(store: Store, changes: PostChange[]) => Set<string>}
+ */
+export function savedAfter({ saved }, changes) {
+  const saves = changes.filter(({ operation }) => operation === 'save');
+  const result = saves.length ? new Set(saved) : saved;
+  for (const { target, fields } of saves) result[fields.remove ? 'delete' : 'add'](savedKey(target));
+  return result;
+}
+
+/** @param {Store} store */
+export function keepLaterCurrent(store) {
+  const reload = coalesced(async () => {
+    const { saved, scheduled } = await insist(() => read('later', { language }));
+    Object.assign(store, { saved: new Set(saved.map(savedKey)), scheduled });
+    store.signal({ event: 'later' });
+  });
+  store.onChange(({ event }) => {
+    const hasAny = store.settings.depois || store.saved.size || store.scheduled.length;
+    // The board reports each change as one of the account, after which the settings are read again.
+    if (hasAny && store.isLoaded && ['loaded', 'settings'].includes(event)) reload().catch(ignoreRefusal);
+  });
+}

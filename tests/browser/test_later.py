@@ -1,0 +1,272 @@
+"""Saved posts, reminders, sending later and closing a poll, on a phone."""
+
+import tempfile
+import time
+from datetime import datetime
+from pathlib import Path
+from zoneinfo import ZoneInfo
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
+
+PASSWORD = "segredo1"
+PHONE = (360, 700)
+ZONE = "Europe/Berlin"
+FIRST, PROBLEM, WAITING = "[data-key='post 1']", "#question .error", "#scheduled-posts li"
+SET_TIME = """const field = document.querySelector('#question [type=datetime-local]');
+    field.value = arguments[0]; field.dispatchEvent(new Event('input', {bubbles: true}))"""
+HOLD_UPGRADE = """
+    const parse = JSON.parse, json = Response.prototype.json;
+    const hold = (key, value) => (value?.conversations && value.level ? { ...value, level: 25 } : value);
+    JSON.parse = (text, revive) => parse(text, revive ?? hold);
+    Response.prototype.json = async function () { return JSON.parse(JSON.stringify(await json.call(this))); };
+"""
+"""Makes the board tell the page that it is at level 25."""
+
+
+def skipped_time():
+    """Return a time in next year's gap of summer time, which is on the last Sunday of March."""
+    days = (datetime(datetime.now().year + 1, 3, day, 2, 30) for day in range(25, 32))
+    return next(day for day in days if day.weekday() == 6).isoformat(timespec="minutes")
+
+
+class LaterTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.tokens = {
+            user: self.page.write("login", user=user, password=PASSWORD)["token"] for user in ("ana", "bia")
+        }
+        run("bulletin-admin", "--data", self.board.folder, "users", "bia", "admin").check_returncode()
+        self.act("bia", "channel", channel="geral")
+        self.act("bia", "publish", channel="geral", message="The report is due on Friday")
+
+    def act(self, user, operation, **fields):
+        return self.page.write(operation, user=user, token=self.tokens[user], **fields)
+
+    def scheduled(self):
+        return self.act("ana", "later")["scheduled"]
+
+    def unread(self):
+        states = self.act("ana", "unread", final=True)["conversations"]
+        return {state["name"] for state in states if state.get("ranges") or state.get("marked")}
+
+    def ana(self, path="/#geral"):
+        ana = self.person("ana", language="en", size=PHONE)
+        ana.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": ZONE})
+        ana.log_in_with_password(PASSWORD, path)
+        return ana
+
+    def go(self, person, place):
+        person.run("location.hash = arguments[0]", place)
+
+    def confirm(self, person):
+        person.confirm()
+        person.wait_until_gone("#question")
+
+    def test_posts_are_saved_and_a_reminder_arrives_unread(self):
+        self.act("bia", "message", dst="ana", message="The key is under the mat")
+        ana = self.ana("/#@bia")
+        ana.press_action(ana.find(".post"), "savePost")
+        ana.find(".post .saved")
+        self.go(ana, "#geral")
+        ana.wait_for_posts(["The report is due on Friday"])
+        ana.press_action(ana.find(FIRST), "remind")
+        ana.find("#question [name=tomorrow]").click()
+        self.check_screen(ana, "remind")
+        self.confirm(ana)
+        ana.find(f"{FIRST} .saved")
+        [reminder] = self.scheduled()
+        self.assertEqual(datetime.fromtimestamp(reminder["at"], ZoneInfo(ZONE)).hour, 8)
+        ana.driver.refresh()
+        ana.find(f"{FIRST} .saved")
+        self.check_screen(ana, "bookmark")
+
+        self.go(ana, "#@")
+        self.act("bia", "delete", dst="ana", seq=1)
+        ana.find("#home button.saved").click()
+        ana.find("#saved-posts .due")
+        self.check_screen(ana, "saved-posts")
+        ana.find("#saved-posts .gone + [name=unsave]").click()
+        ana.wait_until_gone("#saved-posts .gone")
+        ana.find("#saved-posts .preview").click()
+        ana.find(f"{FIRST}.found")
+
+        self.go(ana, "#@")
+        self.act("ana", "reschedule", number=reminder["number"], at=time.time() + 2)
+        ana.expect_text("#home-private .count").to_contain("1")
+        ana.driver.refresh()
+        ana.find("#home button.saved")
+        self.check_screen(ana, "home-with-reminder")
+        ana.find("#home-private a").click()
+        ana.find(".post .text a")
+        self.check_screen(ana, "reminder")
+        ana.find(".post .text a").click()
+        ana.find(f"{FIRST}.found")
+        seq = self.act("bia", "message", dst="ana", message="Call me")["seq"]
+        self.act("ana", "remind", dst="ana", seq=seq, at=time.time() + 2)
+        self.go(ana, "#@ana")
+        ana.find(".post .text a[href*='@bia']").click()
+        ana.expect_text(".found .text").to_equal("Call me")
+        ana.press_action(ana.find(".found"), "unsave")
+        self.go(ana, "#geral")
+        ana.expect(lambda: ana.run("return document.title")).not_to_contain("(1)")
+        ana.press_action(ana.find(FIRST), "unsave")
+        ana.expect(lambda: self.act("ana", "later")["saved"]).to_equal([])
+        ana.expect_all(".post .saved").to_be_absent()
+
+    def test_a_post_is_scheduled_edited_stopped_sent_and_cancelled(self):
+        ana = self.ana()
+        ana.find("#text").send_keys("Good morning")
+        self.check_screen(ana, "composer-with-text")
+        ana.find("#send-later").click()
+        ana.find("#question .tick input").click()
+        problems = set()
+        for value in ("2020-01-06T08:00", skipped_time()):
+            ana.run(SET_TIME, value)
+            ana.confirm()
+            problems.add(ana.find(PROBLEM).text)
+        self.assertEqual((len(problems), self.scheduled()), (2, []))
+        self.assertIn("summer time", ana.find(PROBLEM).text)
+        ana.find("#question [name=monday]").click()
+        self.check_screen(ana, "send-later")
+        self.confirm(ana)
+        ana.expect_value("#text").to_equal("")
+        [weekly] = self.scheduled()
+        due = datetime.fromtimestamp(weekly["at"], ZoneInfo(ZONE))
+        self.assertEqual((due.weekday(), due.hour, weekly["time_zone"]), (0, 8, ZONE))
+
+        self.go(ana, "#geral/1/replies")
+        ana.find("#chain")
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "plan.txt")
+        file.write_text("A plan")
+        ana.find_all("#files")[0].send_keys(str(file))
+        ana.find("#text").send_keys("Here it is")
+        ana.find("#send-later").click()
+        self.confirm(ana)
+        ana.expect_all("#attached li").to_be_absent()
+        [reply] = (entry for entry in self.scheduled() if entry.get("reply") == 1)
+        self.act("ana", "reschedule", number=reply["number"], at=time.time() + 3)
+        self.act("bia", "set", channel="geral", setting="arquivado", value=True)
+        ana.find("#composer .scheduled .error")
+        self.act("bia", "set", channel="geral", setting="arquivado", value=None)
+        ana.find("#text")
+        self.check_screen(ana, "composer-with-scheduled")
+        ana.find("#composer .scheduled").click()
+        ana.expect_text(f"{WAITING} .error").to_contain("archived")
+        self.check_screen(ana, "scheduled-posts")
+        ana.find(f"{WAITING} [name=edit]").click()
+        ana.find("#question textarea").send_keys(", late")
+        self.check_screen(ana, "edit-scheduled")
+        self.confirm(ana)
+        ana.expect_text(f"{WAITING} .waiting-text").to_equal("Here it is, late")
+        for action, left in (("send", 1), ("cancel", 0)):
+            ana.find(f"{WAITING} [name={action}]").click()
+            self.check_screen(ana, f"{action}-scheduled")
+            self.confirm(ana)
+            ana.expect(lambda: len(ana.find_all(WAITING))).to_equal(left)
+        ana.press(Keys.ESCAPE)
+        ana.wait_for_posts(["Here it is, late"])
+        ana.expect_text(".post .files").to_contain("plan.txt")
+        self.assertEqual(self.scheduled(), [])
+
+    def test_a_typed_remind_is_not_posted_unasked_and_an_anonymous_question_cannot_wait(self):
+        ana = self.ana()
+        ana.send_posts("/remind me to call Bia")
+        ana.expect_value("#question textarea").to_equal("call Bia")
+        ana.find("#question [name=inAnHour]").click()
+        self.check_screen(ana, "typed-remind")
+        self.confirm(ana)
+        self.assertEqual([(each["dst"], each["message"]) for each in self.scheduled()], [("ana", "call Bia")])
+        ana.send_posts("/remind is a command")
+        ana.find("#post-as-text").click()
+        ana.expect(ana.post_texts).to_equal(["The report is due on Friday", "/remind is a command"])
+
+        self.act("bia", "channel", channel="ajuda", threads=True)
+        self.act("bia", "set", channel="ajuda", setting="anonimas", value=True)
+        self.go(ana, "#ajuda")
+        ana.find("#ask-title").send_keys("Why?")
+        ana.find("#text").send_keys("I wonder")
+        ana.find("#send-later")
+        self.check_screen(ana, "question-with-text")
+        ana.find("#ask-audience [value=anonymous]").click()
+        ana.wait_until_gone("#send-later")
+        ana.find("#ask-send").click()
+        ana.find("#chain")
+        ana.find("#text").send_keys("Anybody?")
+        ana.expect(lambda: ana.first_visible("#send-later")).to_be_absent()
+
+        caio = self.person("caio", language="en")
+        caio.log_in("/#geral")
+        self.assertFalse({"savePost", "remind"} & set(caio.post_actions(caio.find(FIRST))))
+        caio.send_posts("/remind me")
+        caio.expect_text("#question p").to_contain("password")
+
+    def test_only_its_author_closes_and_reopens_a_poll(self):
+        for user in ("bia", "ana"):
+            self.act(user, "poll", channel="geral", question="Lunch?", options=["Pizza", "Sushi"])
+        self.act("bia", "vote", channel="geral", seq=3, options=[2])
+        ana, own = self.ana(), "[data-key='post 3']"
+        ana.find(f"{own} .switch").click()
+        ana.find(f"{own} .option:disabled")
+        self.assertIsNone(ana.first_visible("[data-key='post 2'] .switch"))
+        self.act("bia", "close_poll", channel="geral", seq=2)
+        ana.find("[data-key='post 2'] .option:disabled")
+        self.check_screen(ana, "closed-poll")
+        ana.find(f"{own} .switch").click()
+        ana.find(f"{own} .option:enabled").click()
+        ana.wait_until_idle()
+        ana.driver.refresh()
+        ana.expect_text(f"{own} .option .count").to_equal("1")
+
+    def test_nothing_new_is_offered_while_the_upgrade_is_held(self):
+        self.act("ana", "poll", channel="geral", question="Lunch?", options=["Pizza", "Sushi"])
+        self.act("bia", "set", setting="finalidade", value="equipe")
+        self.act("ana", "mark_thread_unread", channel="geral", seq=1)
+        ana = self.person("ana", language="en", size=PHONE)
+        ana.inject(HOLD_UPGRADE)
+        ana.log_in_with_password(PASSWORD, "/#geral")
+        ana.find(".thread-line.unread")  # The upgrade has yet to save this post.
+        ana.find("#text").send_keys("/remind me")
+        ana.expect(lambda: ana.first_visible("#send-later, .poll .switch")).to_be_absent()
+        self.assertFalse({"savePost", "remind"} & set(ana.post_actions(ana.find(FIRST))))
+        ana.find("#send").click()
+        ana.expect_text("#question p").to_contain("upgrade")
+        self.confirm(ana)
+        ana.wait_for_posts(["/remind me"])
+        self.assertEqual(self.unread(), {"geral"})
+
+    def test_a_mark_as_unread_outlasts_a_reload_and_ends_with_an_opening_from_home(self):
+        ana = self.ana()
+        ana.install_fake_clock()
+        for purpose in (None, "equipe"):
+            self.act("bia", "set", setting="finalidade", value=purpose)
+            ana.driver.refresh()
+            ana.press_action(ana.find(FIRST), "markUnread")
+            ana.expect(self.unread).to_equal({"geral"})
+            ana.driver.refresh()
+            ana.find("#newest.held")
+            ana.tick()
+            ana.expect(self.unread).to_remain({"geral"})
+            self.go(ana, "#@")
+            ana.find("#home")
+            self.go(ana, "#geral")
+            ana.find(FIRST)
+            ana.wait_until_idle()
+            ana.tick()
+            ana.expect(self.unread).to_equal(set())
+
+        self.act("bia", "channel", channel="ajuda", threads=True)
+        self.act("bia", "publish", channel="ajuda", message="Why?")
+        self.go(ana, "#ajuda/1/replies")
+        ana.find("#chain")
+        ana.wait_until_idle()
+        for channel in ("ajuda", "geral"):  # The second is a mark from before the upgrade.
+            self.act("ana", "mark_thread_unread", channel=channel, seq=1)
+        ana.driver.refresh()
+        ana.find(FIRST)
+        ana.expect(self.unread).to_remain({"ajuda", "geral"})
+        for place, left in (("#geral", {"ajuda"}), ("#ajuda/1/replies", set())):
+            self.go(ana, place)
+            ana.expect(self.unread).to_equal(left)
