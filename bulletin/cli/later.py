@@ -1,6 +1,6 @@
 """The commands for saved posts, reminders and scheduled posts."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Final
 
 import attrs
@@ -11,6 +11,7 @@ from bulletin.cli.output import (
     CONTINUATION_PREFIX,
     DETAIL_INDENT,
     CommandContext,
+    Printer,
     escaped_lines,
     show_post,
     shown_name,
@@ -66,13 +67,24 @@ async def schedule(
     show.record(number=scheduled.number, at=scheduled.at)
 
 
-def _show_scheduled(host: CommandContext, post: ScheduledPost) -> None:
-    show = host.show
+def _describe(show: Printer, post: ScheduledPost) -> list[str]:
     place = shown_name(show.spaces.label(post.channel) if post.channel else post.receiver)
     reply = f" ↩ {post.reply}" if post.reply and post.channel else ""
     first, *rest = escaped_lines(post.message)
-    lines = [f"{post.number} {describe_time(show, post.at, post.time_zone)} → {place}{reply}: {first}"]
-    lines += [CONTINUATION_PREFIX + line for line in rest]
+    head = f"{post.number} {describe_time(show, post.at, post.time_zone)} → {place}{reply}: {first}"
+    return [head, *(CONTINUATION_PREFIX + line for line in rest)]
+
+
+def show_as_notices(show: Printer, heading: str, posts: Sequence[ScheduledPost]) -> None:
+    """Print posts that are not a command's result, on standard error."""
+    show.notice(heading)
+    for post in posts:
+        for line in _describe(show, post):
+            show.console.print_error(line)
+
+
+def _show_scheduled(host: CommandContext, post: ScheduledPost) -> None:
+    show, lines = host.show, _describe(host.show, post)
     if post.problem:
         status = N_("Stopped. {problem}") if post.is_stopped else N_("Skipped last time. {problem}")
         lines.append(DETAIL_INDENT + show.translate(status, problem=post.explanation))
@@ -103,7 +115,10 @@ async def edit_scheduled(
     if weekly:
         _weekly_zone()
     board, time = _board_of(host), read_time(host, at) if at else None
+    before = await board.scheduled_post(number)
     await board.reschedule(number, text or "", at=time, weekly=weekly if weekly or once else None)
+    if text:  # A wrong number, or a time without --at, would lose it.
+        show_as_notices(host.show, N_("The earlier text was:"), [before])
     for post in (await board.later()).scheduled:  # It may have been sent meanwhile.
         if post.number == number:
             _show_scheduled(host, post)

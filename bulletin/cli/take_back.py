@@ -1,11 +1,13 @@
-"""Lists and revokes what outlasts a user's logins: bots, webhooks, links and the linked identity."""
+"""Lists and revokes what outlasts a user's logins: bots, webhooks, links, the linked identity, scheduled posts."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from bulletin.cli.later import show_as_notices
 from bulletin.cli.output import CommandContext, format_time
+from bulletin.client.connection import Refused
 from bulletin.core.board.access.grants import GrantKind
-from bulletin.core.errors import N_
+from bulletin.core.errors import N_, Code
 from bulletin.core.input_checks.yes_no import NO_ANSWERS, YES_ANSWERS
 from bulletin.core.operations.logins import Grant
 from bulletin.i18n import UserError
@@ -32,14 +34,31 @@ _EMAIL_ADVICE: Final = N_(
     "Your account has the e-mail address {address}. If it is not yours, remove it in the web UI. Revoking "
     "switches off password resets through it."
 )
+_SCHEDULED_ADVICE: Final = N_(
+    "Your scheduled posts stop, since somebody else may have written them. Cancel each, or edit it to resume "
+    "it:"
+)
 _RESET_ADVICE: Final = N_(
     "An identity at {provider} can log in to your account since {time}. If it is not yours, ask an "
     "administrator for a reset link."
 )
 
 
+async def _list_scheduled(host: CommandContext) -> None:
+    """Print the posts that a new password or the end of all logins stops."""
+    try:
+        scheduled = (await host.board.later()).scheduled
+    except Refused as refused:
+        if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # Level 25 has none.
+            raise
+        return
+    if posts := [post for post in scheduled if post.receiver != host.board.user]:
+        show_as_notices(host.show, _SCHEDULED_ADVICE, posts)
+
+
 async def list_grants(host: CommandContext) -> Sequence[Grant]:
-    """Print the user's grants and linked identity as notices, and return the grants."""
+    """Print the user's scheduled posts, grants and linked identity as notices, and return the grants."""
+    await _list_scheduled(host)
     show, listing = host.show, await host.board.grants()
     if listing.provider:
         template = _UNLINK_ADVICE if listing.may_unlink else _RESET_ADVICE

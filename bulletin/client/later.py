@@ -20,6 +20,7 @@ from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
+from bulletin.core.notifications.weekly import next_time, wall_time_of
 from bulletin.core.operations import later as requests
 from bulletin.core.operations.later_replies import Later, SavedPage, Scheduled, ScheduledPost
 from bulletin.core.operations.replies import Amended, Noted, Posted
@@ -37,6 +38,9 @@ def _seconds(when: When) -> float:
     if isinstance(when, timedelta):
         return float(round(time.time() + when.total_seconds()))
     if isinstance(when, datetime):
+        # A time that the clocks skip does not survive the round trip.
+        if datetime.fromtimestamp(when.timestamp(), when.tzinfo) != when:
+            raise Refused(Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_IS_SKIPPED), "")
         return when.timestamp()
     if not isinstance(when, int | float):
         raise wrong_type("a datetime, a timedelta, or seconds since the epoch", when)
@@ -166,7 +170,10 @@ class LaterOperations(CommunityOperations):
     async def reschedule(
         self, number: int, text: str | bytes = "", *, at: When | None = None, weekly: bool | None = None
     ) -> None:
-        """Change a scheduled post's text or time, but not its files. A stopped one resumes if its time is ahead."""
+        """Change a scheduled post's text or time, but not its files.
+
+        A stopped one resumes if its time is ahead, or if it is weekly.
+        """
         post, message = await self.scheduled_post(number), clean_text(text)
         if message and post.files:
             page = (await self.settings(mine=True)).get(PAGE_URL) or ""
@@ -174,6 +181,9 @@ class LaterOperations(CommunityOperations):
         request = partial(requests.ReschedulePost, self.user, number, message, is_weekly=weekly)
         if at is None and weekly and not post.is_weekly:
             at = post.at
+        elif at is None and post.is_weekly and post.is_stopped and post.at <= (now := time.time()):
+            following = next_time(wall_time_of(post.at, post.time_zone), now)
+            request = partial(request, at=following, time_zone=post.time_zone)
         await self.ask(request() if at is None else request(at=_seconds(at), time_zone=_zone_of(at)), Noted)
 
     async def send_scheduled(self, number: int) -> Posted:

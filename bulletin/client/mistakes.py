@@ -10,9 +10,17 @@ log: Final = logging.getLogger("bulletin.client")
 
 _CALLER_OF_METHOD: Final = 3
 
+_NEVER_IGNORED: Final = {
+    "at": "Use publish_later or send_later.",
+    "anonymous": "Use ask_anonymously, which posts at once.",
+}
+"""Ignoring one of these would show a post too early, or with its author's name."""
+
 
 def warn_of_unknown_arguments(given: Mapping[str, object], known: Collection[str]) -> None:
     for name in given.keys() - set(known):
+        if given[name] and name in _NEVER_IGNORED:
+            raise TypeError(f"The argument {name!r} is unknown, so nothing was done. {_NEVER_IGNORED[name]}")
         warnings.warn(
             f"The argument {name!r} is unknown, and is ignored. Use one of: {', '.join(sorted(known))}.",
             stacklevel=_CALLER_OF_METHOD,

@@ -509,6 +509,10 @@ class Reason(Enum):
         N_("This post was edited or sent a moment ago. Check the list before you send it again."),
     )
     TIME_IS_PAST = ("hora_passada", N_("That time is past. Choose a later one."))
+    TIME_IS_SKIPPED = (
+        "hora_inexistente",
+        N_("The clocks skip that time when summer time begins. Choose another one."),
+    )
     TIME_TOO_FAR = ("hora_distante", N_("That time is more than a year away. Choose an earlier one."))
     UNKNOWN_TIME_ZONE = ("fuso", N_("This time zone is unknown. Give a name such as America/Sao_Paulo."))
     ONE_DESTINATION = ("um_destino", N_("The request names both a channel and a recipient. Give only one."))
@@ -531,6 +535,14 @@ class Reason(Enum):
     RESTORED = (
         "mural_restaurado",
         N_("The board was restored from a copy, so this post may already have been sent or cancelled."),
+    )
+    LOGINS_ENDED = (
+        "logins_encerrados",
+        N_("Your password was changed or your logins were ended, so check that you wrote this post."),
+    )
+    DATE_UNCONFIRMED = (
+        "data_nao_confirmada",
+        N_("The board sends nothing later until its operator has confirmed the date. Ask the administrator."),
     )
     CHANNEL_WAS_DELETED = (
         "canal_apagado",

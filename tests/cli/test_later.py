@@ -99,6 +99,24 @@ class CommandTests(ConversationTestCase):
         self.assertIn("bom dia", self.run_as("ana", f"unschedule {number}")[-1])
         self.run_as("ana", f"unschedule {number}", status=1)
 
+    def test_edit_prints_the_text_that_it_replaces(self):
+        [number] = self.values("number", "ana", "publish --at 1d geral 'bom dia'")
+        self.run_as("ana", f"scheduled edit {number} 14:00")
+        self.assertIn("bom dia", self.screen.stderr_lines[-1])
+
+    def test_stopped_series_resumes_at_its_next_time(self):
+        [number] = self.values("number", "ana", "publish --at 1h --weekly geral 'bom dia'")
+        self.board.do(
+            "set", token=self.board.account("ana"), channel="geral", setting="arquivado", value=True
+        )
+        self.pass_board_time(3600)
+        self.board.do(
+            "set", token=self.board.account("ana"), channel="geral", setting="arquivado", value=None
+        )
+        self.patch(library, "time", SimpleNamespace(time=lambda: self.board.now.wall))
+        [post] = self.records("ana", f"scheduled edit {number}")
+        self.assertEqual((post["at"], post.get("stopped")), (WALL_TIME + 3600 + 7 * 86_400, None))
+
     def test_slips_post_nothing(self):
         for user, options, status in (
             ("ana", "--at 2001-01-01T08:00", 1),

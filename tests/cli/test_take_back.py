@@ -41,6 +41,18 @@ class TakeBackTests(CoreCommandTestCase):
             self.assertIn("intruso", "".join(self.screen.stderr_lines))
             self.assertEqual(self.with_tokens(), expected)
 
+    def test_scheduled_posts_are_shown_and_stopped(self):
+        for text, arguments in (
+            ("primeira", ("logout", "--everywhere")),
+            ("segunda", ("login", "ana", "--new-password")),
+        ):
+            self.board.account("bia")
+            self.board.do("schedule", **self.log_in(), dst="bia", message=text, at=self.board.now.wall + 600)
+            self.set_stdin("a password\nanother one\n")
+            self.run_command(*arguments)
+            self.assertIn(text, "".join(self.screen.stderr_lines))
+            self.assertEqual(self.board.settings.waiting.by_time, [])
+
     def test_enter_or_yes_revokes_all(self):
         for number, answer in enumerate(("", "y", "Yes", "s", "SIM")):
             self.board.do("add_bot", **self.log_in(), name=f"robo{number}", key=f"bib_{number:x<32}")

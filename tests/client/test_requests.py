@@ -1,7 +1,9 @@
 """Tests of the requests that `Board` sends, and of what it makes of unusual answers."""
 
+from datetime import datetime
 from pathlib import Path
 from unittest.mock import ANY, AsyncMock, MagicMock
+from zoneinfo import ZoneInfo
 
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
@@ -218,6 +220,8 @@ class ArgumentTests(RequestCase):
             (self.board.set_channel_kind("c", "forum"), ValueError, "'forum'"),
             (self.board.send("bia", b"\xff\x00\x81"), ValueError, "bytes"),
             (self.board.send("bia", "oi", descriptions=7), TypeError, "int"),
+            (self.board.publish("c", "oi", at=2e9), TypeError, "publish_later"),
+            (self.board.publish_later("c", "oi", at=2e9, anonymous=True), TypeError, "ask_anonymously"),
             (self.board.send("bia", "oi", descriptions=["a", "b"]), ValueError, "2 descriptions"),
         ):
             self.assertIn(value, self.failureResultOf(call, error).getErrorMessage())
@@ -229,6 +233,11 @@ class ArgumentTests(RequestCase):
             self.outcome(call)
             (warning,) = self.flushWarnings()
             self.assertIn(name, warning["message"])
+
+    def test_time_that_summer_time_skips_is_refused(self):
+        skipped = datetime(2027, 3, 28, 1, 30, tzinfo=ZoneInfo("Europe/Lisbon"))
+        refusal = self.failureResultOf(self.board.publish_later("c", "oi", at=skipped), Refused).value.refusal
+        self.assertEqual((refusal.reason, self.sent), (Reason.TIME_IS_SKIPPED, []))
 
     def test_class_list_is_sent_only_if_it_has_text_and_fits(self):
         self.patch(directory, "CLASS_LIST_BYTES_MAX", 4)

@@ -1,4 +1,4 @@
-"""What becomes of scheduled posts when their destination ends, or the board's history or date changes.
+"""What becomes of scheduled posts when their destination or their author's logins end, or the board's past changes.
 
 None of this needs a gate, since no level before 26 stores a scheduled post.
 """
@@ -27,14 +27,17 @@ def stop_messages_to_erased(settings: BoardSettings, name: str) -> None:
         settings.set(SCHEDULED, user, key, stopped._replace(stream=ERASED_NAME))
 
 
-def stop_restored_posts(settings: BoardSettings) -> None:
-    """Stop the posts in an older copy of the board: they may have been sent or cancelled since.
-
-    A repeated reminder does no harm, so those go on.
-    """
-    for user, key, post in settings.waiting.all():
+def stop_posts_of(settings: BoardSettings, user: str, reason: Reason) -> None:
+    """Stop a user's posts until the user has checked them. A reminder reaches nobody else, so it goes on."""
+    for key, post in sorted(settings.get_all(SCHEDULED, user).items()):
         if post.stream != user and not post.is_stopped:
-            settings.set(SCHEDULED, user, key, post.stopped(Reason.RESTORED.word))
+            settings.set(SCHEDULED, user, key, post.stopped(reason.word))
+
+
+def stop_restored_posts(settings: BoardSettings) -> None:
+    """Stop the posts in an older copy of the board: they may have been sent or cancelled since."""
+    for user in sorted(settings.by_subject(SCHEDULED)):
+        stop_posts_of(settings, user, Reason.RESTORED)
 
 
 def rewind_series(settings: BoardSettings, time: float) -> None:

@@ -21,6 +21,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.channel_deletion import delete_abandoned, delete_channel_at_once
 from bulletin.core.board.handlers.roles import demote_former_administrators_bots
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
+from bulletin.core.board.interruptions import stop_posts_of
 from bulletin.core.board.setting_ends import remove_with
 from bulletin.core.board.setting_rules import Ends
 from bulletin.core.board.settings import (
@@ -133,6 +134,7 @@ def end_membership(board: BoardState, actor: Actor, user: str) -> None:
     """Apply the consequences of a user's removal from the board."""
     keep_approvals(board.settings, actor, user)
     _revoke_access(board, actor, Ends.WITH_REMOVAL, user)
+    stop_posts_of(board.settings, user, Reason.LOGINS_ENDED)  # The account may be restored before their time.
     for group in board.settings.groups.created_by(user):
         # Pages don't list a group without posts, so its other members can't leave it.
         if not board.last_seq(group):

@@ -46,6 +46,7 @@ from bulletin.core.board.handlers.guests import admit_guest, check_room_for_gues
 from bulletin.core.board.handlers.joining import admit, check_admission, new_account_refusal
 from bulletin.core.board.handlers.setup_choices import apply_changes, chosen_settings, takeover
 from bulletin.core.board.handlers.webhooks import revoke_all_webhooks
+from bulletin.core.board.interruptions import stop_posts_of
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.results import Registered
 from bulletin.core.board.setting_values import (
@@ -402,6 +403,7 @@ def _store_token(settings: BoardSettings, actor: Actor, new_token: NewToken) -> 
         drop_unused_links(settings, LinkKind.RESET, user)
         revoke_mailed_links(settings, user, kept=new_token.link)
         revoke_id_tokens(settings, user, actor.time)
+        stop_posts_of(settings, user, Reason.LOGINS_ENDED)
     renewed_at = NOT_RENEWABLE if new_token.has_fixed_expiry else None
     stored = StoredToken(new_token.device, actor.time, new_token.expires_at, renewed_at)
     settings.set(TOKEN, user, new_token.token, stored)

@@ -17,10 +17,11 @@ from bulletin.core.board.command_rules import BOARD, Access, CommandRule, authen
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.email_addresses import forbid_resets
+from bulletin.core.board.interruptions import stop_posts_of
 from bulletin.core.board.results import Extended
 from bulletin.core.board.settings import EMAIL, TERMINAL_TOKEN, TOKEN
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 SHARED_LEASE_SECONDS: Final = 40 * 60
@@ -67,7 +68,7 @@ EXTEND_LOGIN: Final[CommandRule[None]] = CommandRule(
 
 @value
 class Revocation(Payload):
-    """The payload of a command that ends all logins but its own.
+    """The payload of a command that ends all logins but its own, and stops the user's scheduled posts.
 
     :param revokes: whether it also revokes the user's grants, and resets by mail, whose id is ``email``.
     :param kept: the ids of the exceptions. A list of what to revoke would miss an intruder's latest grant.
@@ -88,6 +89,7 @@ def _end_logins(board: BoardState, actor: Actor, command: Command, revocation: R
     for id_ in sorted(settings.get_all(TOKEN, actor.user).keys() - {_token_id_of(command)}):
         settings.set(TOKEN, actor.user, id_, None)
     revoke_id_tokens(settings, actor.user, actor.time)
+    stop_posts_of(settings, actor.user, Reason.LOGINS_ENDED)
     if revocation.revokes and EMAIL not in kept:
         forbid_resets(settings, actor.user)
     grants = grants_of(settings, actor.user, actor.time) if revocation.revokes else []

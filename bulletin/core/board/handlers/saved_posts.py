@@ -52,7 +52,7 @@ def _check_save(board: BoardState, actor: Actor, command: Command, saved: SavedP
             raise Refusal(Code.FULL, "seq", Reason.TOO_MANY_SAVED)
         check_room(board.settings, actor, "seq")
     if saved.due is not None:
-        check_time(actor, saved.due)
+        check_time(board, actor, saved.due)
         reminder = _reminder(actor, command, saved, saved.due)
         check_may_wait(board, actor, reminder, _reminder_key(board, actor.user, post))
 

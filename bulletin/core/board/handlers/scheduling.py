@@ -19,6 +19,7 @@ from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.dates import is_date_doubtful
 from bulletin.core.board.handlers.posts import PUBLISH, SEND, PostExtras, attach_files, check_new_post
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.post_completion import complete_post
@@ -105,7 +106,9 @@ def _remind(board: BoardState, author: Actor, command: Command, extras: PostExtr
 # The author's commands
 
 
-def check_time(actor: Actor, due: float) -> None:
+def check_time(board: BoardState, actor: Actor, due: float) -> None:
+    if is_date_doubtful(board.settings, actor.time):  # The post would wait, and nobody would be told.
+        raise Refusal(Code.FORBIDDEN, "quando", Reason.DATE_UNCONFIRMED)
     if due <= actor.time:
         raise Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_IS_PAST)
     if due > actor.time + WAIT_SECONDS_MAX:
@@ -160,7 +163,7 @@ class NewWaitingPost(Payload):
 
 def _check_new(board: BoardState, actor: Actor, command: Command, new: NewWaitingPost) -> None:
     require_login(actor)
-    check_time(actor, new.due)
+    check_time(board, actor, new.due)
     _check_sendable(board, actor, command, new.stored(actor, command))
     check_may_wait(board, actor, new.stored(actor, command))
 
@@ -210,7 +213,7 @@ def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingP
 def _check_change(board: BoardState, actor: Actor, command: Command, change: WaitingPostChange) -> None:
     old, new = _own_post(board, actor, change.number), _changed(board, actor, command, change)
     if change.due is not None:
-        check_time(actor, change.due)
+        check_time(board, actor, change.due)
     _check_sendable(board, actor, command, new._replace(problem=old.problem))
     check_may_wait(board, actor, new, str(change.number))
 

@@ -195,6 +195,50 @@ class RefusalTests(LaterCase):
         self.assertEqual(CODE_BY_WIRE_NAME.keys() & REASON_BY_WIRE_NAME.keys(), set())
 
 
+class IntruderTests(LaterCase):
+    """Somebody else has used ``bia``'s account."""
+
+    def setUp(self):
+        super().setUp()
+        self.number = self.schedule(self.bia, "spam", **WEEKLY)
+        self.schedule(self.bia, "spam", dst="ana")
+        self.schedule(self.bia, "lembrete", dst="bia")
+        self.schedule(self.ana, "aviso")
+
+    def check_stopped(self, token):
+        bia = {"user": "bia", "token": token}
+        self.cluster.run(1)
+        self.assertEqual(len(self.notes(bia)), 1)
+        self.skip_to(self.now + HOUR)
+        self.assertEqual((self.posts(), self.texts(**self.ana)), (["aviso"], []))
+        self.assertEqual([post["problem"] for post in self.waiting(bia)], ["logins_ended"] * 2)
+        self.assertEqual(self.notes(bia)[-1]["message"], "lembrete")
+
+    def test_new_password_stops_the_posts(self):
+        self.check_stopped(self.token("bia", new_password="outra senha"))
+
+    def test_reset_link_stops_them(self):
+        key = "bib_" + "k" * 32
+        self.administer("create_link", kind="reset", which="bia", key=key)
+        self.check_stopped(self.done("reset_password", user="bia", key=key, password="outra senha")["token"])
+
+    def test_logging_out_everywhere_stops_them(self):
+        self.done("end_logins", **self.bia)
+        self.check_stopped(self.bia["token"])
+
+    def test_removal_stops_them_although_it_is_undone_in_time(self):
+        for value in True, None:
+            self.change("banido", value, which="bia")
+        self.check_stopped(self.token("bia"))
+
+    def test_owner_resumes_what_she_recognises_and_an_ordinary_login_stops_nothing(self):
+        self.done("end_logins", **self.bia)
+        self.done("reschedule", **self.bia, number=self.number)
+        self.token("bia")
+        self.skip_to(self.now + HOUR)
+        self.assertEqual(self.posts(), ["spam", "aviso"])
+
+
 class FileTests(LaterCase):
     def test_waiting_file_outlasts_retention_eviction_and_cancelling_until_its_post_is_cancelled(self):
         numbers = []
@@ -254,6 +298,15 @@ class DateTests(LaterCase):
         self.cluster.start(*self.cluster.servers)
         self.cluster.run(30)
         self.assertEqual(self.waiting(self.bia)[0]["at"], first)
+
+    def test_nothing_is_accepted_while_the_date_awaits_its_confirmation(self):
+        self.skip_to(self.now + 120 * DAY)
+        post = HERE | {"message": "oi", "at": self.now + 60}
+        self.assertEqual(self.reason("schedule", **self.bia, **post), "data_nao_confirmada")
+        self.change("data_confirmada", self.now)
+        self.done("schedule", **self.bia, **post)
+        self.cluster.run(61)
+        self.assertEqual(self.posts(), ["oi"])
 
     def test_restore_stops_the_posts_but_not_the_reminders(self):
         self.schedule(self.bia, **WEEKLY)
