@@ -86,8 +86,10 @@ async def resolve_list(
         if user in people:
             entries.append(ClassListEntry(word, (user,)))
         else:
-            named = choice.name_columns if choice else ()
-            read = await board.preview_class_list(word, adding=not removes, name_columns=named)
+            only, named = choice or TableChoice()
+            read = await board.preview_class_list(
+                word, adding=not removes, name_columns=named, group_columns=list(only)
+            )
             if read.name_columns:
                 raise _name_columns_error(read.name_columns, has_option=choice is not None)
             of_table = list(map(_as_group, read.groups))

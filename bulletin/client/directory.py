@@ -85,19 +85,29 @@ class DirectoryOperations(CommunityOperations):
         return list((await self.preview_class_list(text, adding=adding, name_columns=name_columns)).entries)
 
     async def preview_class_list(
-        self, text: str, *, adding: bool = False, name_columns: Sequence[str] = ()
+        self,
+        text: str,
+        *,
+        adding: bool = False,
+        name_columns: Sequence[str] = (),
+        group_columns: Sequence[str] = (),
     ) -> ClassListRead:
-        """Like `read_class_list`, but also return the columns used, the rows left out, and their groups."""
+        """Like `read_class_list`, but also return the columns used, the rows left out, and their groups.
+
+        :param group_columns: the headings whose groups to return, even if there is only one.
+        """
         if not isinstance(text, str):
             raise wrong_type("the list as a str, with a person in each line", text)
-        if isinstance(name_columns, str):
-            raise wrong_type("name_columns as a list of headings", name_columns)
+        for parameter, headings in ("name_columns", name_columns), ("group_columns", group_columns):
+            if isinstance(headings, str):
+                raise wrong_type(f"{parameter} as a list of headings", headings)
         if len(text.encode(errors="replace")) > CLASS_LIST_BYTES_MAX:
             raise Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG), "")
         if not text.strip():
             return ClassListRead((), ())
         return await self.ask(
-            ReadClassList(_LEVEL, self.user, text, adding, tuple(name_columns)), ClassListRead
+            ReadClassList(_LEVEL, self.user, text, adding, tuple(name_columns), tuple(group_columns)),
+            ClassListRead,
         )
 
     async def partners(self) -> list[str]:

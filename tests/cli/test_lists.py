@@ -242,6 +242,9 @@ class GroupTests(SynchronousTestCase):
             ("Mutter", "Eva Kern/Ute Lang", ""),
             ("Role,Kind", "Student,/Student,/Guardian,u0", "+Student:2 -Guardian:1 +:2 -u0:1"),
             ("Role,Statut", "Student,Sorti/Guardian,Actif", "+Student:1 -Guardian:1 ?Sorti:1 -Actif:1"),
+            ("Nr.", "1/2/3/4/6/7", ""),
+            ("Code", "1/2/1/2/3", "?1:2 ?2:2 ?3:1"),
+            ("DNI", "//12345678Z/23456789D", ""),
             ("Nota", "7/8/9", ""),
             ("Escola", "A/A/A", ""),
         ):

@@ -206,9 +206,28 @@ class SpaceTests(SpaceCase):
             self.run_as("ana", line, table, status=1)
             self.assertIn(columns, self.screen.stderr_lines[-1])
             self.run_as("ana", f"{line} {columns}", table, status=1)
-            self.assertIn("--only Statut=1,Statut=2", self.screen.stderr_lines[-1])
+            self.assertEqual(self.screen.stderr_lines[-1].split()[-2:], ["--only", "Statut=1"])
             self.run_as("ana", f"{line} {columns} --only {only}", table)
             self.assertEqual(sorted(self.roster("7A")), members)
+
+    def test_only_also_chooses_in_a_column_with_one_value(self):
+        for heading, stays, left in (
+            ("Statut", "Inscrit", "Sorti"),
+            ("Sortie", "", "x"),
+            ("Status", "active", "weg"),
+        ):
+            for line, members in ("space member 7A", ["ana", "bia"]), ("space remove 7A", ["ana"]):
+                before, command = self.roster("7A"), f"{line} --only {heading}={stays}"
+                self.run_as("ana", command, f"user,{heading}\nbia,{left}", status=1)
+                self.assertEqual(self.roster("7A"), before)
+                self.run_as("ana", command, f"user,{heading}\nbia,{stays}")
+                self.assertEqual(list(self.roster("7A")), members)
+
+    def test_subtitle_stops_a_command_until_the_user_chooses(self):
+        text = "bia\nAbgemeldet:\ncaio"
+        self.run_as("ana", "space member 7A --yes", text, status=1)
+        self.run_as("ana", f"space member 7A --only {self.screen.stderr_lines[-1].split()[-1]}", text)
+        self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
 
     def test_row_is_named_with_the_group_that_leaves_it_out(self):
         table = "user;Profil;Sortie\nbia;Élève;\ncaio;Élève;1.2.2026\neva;Mère;"
@@ -370,7 +389,7 @@ class SyncTests(SpaceCase):
     def test_doubtful_group_stops_it_despite_yes(self):
         sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Avó", header="space,user,role,Perfil")
         sync(status=1)
-        (option,) = re.findall(r"--only \S+", self.screen.stderr_lines[-1])
+        (option,) = re.findall(r"--only \S+$", self.screen.stderr_lines[-1])
         self.assertEqual(self.records("ana", "space list --all"), [])
         sync(f"--yes {option}")
         self.assertEqual(self.roster("7A"), {"bia": "member"})
@@ -388,6 +407,19 @@ class SyncTests(SpaceCase):
             sync(rows, f"--yes --remove-missing --only {heading}={only}")
             self.assertEqual([list(self.roster(each)) for each in ("7A", "7B")], [["bia", "caio"], ["bia"]])
             sync(rows.split()[0], f"--yes --only {heading}={only}")  # a script's later file
+
+    def test_printed_option_lists_no_names_and_enrols_no_leaver(self):
+        rows = (
+            "7A,bia,,Roux, 7A,u1,,Noir, 7A,u2,,Gris, 7A,u3,,Brun, 7A,caio,,Blanc,x Partis:,,,, 7A,ana,,Vert,"
+        )
+        sync = partial(self.sync, header="space,user,role,Nom,Sortie")
+        sync(rows, "--yes", status=1)
+        option = self.screen.stderr_lines[-1].split()[-1]
+        sync(
+            rows.replace("7A,u1,,Noir, 7A,u2,,Gris, 7A,u3,,Brun, ", "").replace("Roux", "Rose"),
+            f"--yes --only {option}",
+        )
+        self.assertEqual(self.roster("7A"), {"bia": "member"})
 
     def test_group_whose_rows_enrol_nobody_is_no_doubt(self):
         self.sync("7A,bia,student,Aluno 7A,caio,observer,Responsável", header="space,user,role,Perfil")

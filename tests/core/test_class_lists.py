@@ -306,6 +306,50 @@ class UnknownLanguageTests(SynchronousTestCase):
             likely = [each.heading for each in self.read(text).name_columns if each.is_likely]
             self.assertEqual(likely, ["Nom", "Prénom"], text)
 
+    def test_people_below_an_unknown_subtitle_wait_for_the_user(self):
+        for top, row, gap, names in (
+            ("", "{1} {0}", "", ()),
+            ("Classe de 5A\n\nÉlèves :\n", "{1} {0}", "", ()),
+            ("Name,Class\n", "{1} {0},5A", ",", ()),
+            ("Nr.;Name;Vorname\n", "{2};{0};{1}", ";;", ("Name", "Vorname")),
+            ("Nom\tPrénom\n", "{0}\t{1}", "\t", ("Nom", "Prénom")),
+        ):
+            people = "Dupont Marie 1", "Noir Zoé 2", "Blanc Eva 3", "Gris Tom 4", "Petit Léa 5"
+            *above, below = (row.format(*each.split()) for each in people)
+            for subtitle in (
+                "Abgemeldet:",
+                "PARTIS",
+                "Élèves partis",
+                "\nEhemalige Schüler",
+                "Ehemalige Schüler:",
+            ):
+                text = top + "\n".join([*above, subtitle + gap, below])
+                stay = ["Classe de 5A Élèves :"]
+                self.assertEqual(self.added(text, *names, ticked=stay), ["marie"], text)
+                ticked = [*stay, subtitle.strip()]
+                self.assertEqual(self.added(text, *names, ticked=ticked), ["marie", "lea"], text)
+                self.assertEqual(
+                    {each.heading for each in self.read(text, *names).groups}, {"subtitle"}, text
+                )
+
+    def test_person_without_an_account_is_no_subtitle(self):
+        for text in (
+            "Marie Dupont\nZoé Noir\nLéa Petit",
+            "Marie Dupont\nzoé noir\nLéa Petit",
+            "Marie Dupont\n\nZoé Noir\n\nLéa Petit",
+            "Marie Dupont\nRoux\nLéa Petit",
+            "marie\nzoe\nlea",
+            "Name,Email\nMarie Dupont,marie@example.org\nZoé Noir,\nLéa Petit,lea@example.org",
+            "Name\nMarie Dupont\nLéa Petit\n\nZoé",
+        ):
+            read = self.read(text)
+            self.assertEqual((len(read.entries), read.groups), (3, []), text)
+            self.assertEqual(self.added(text), ["marie", "lea"], text)
+
+    def test_surname_in_capitals_may_come_first_in_a_plain_list(self):
+        text = "DUPONT Marie\nROUX JEAN PIERRE\nSophie Anne\nLéa PETIT"
+        self.assertEqual(self.added(text), ["marie", "jp.roux", "lea"])
+
     def test_misspelled_heading_is_asked_for_again(self):
         read = self.read("Nom;Prénom;Classe\nRoux;Jean Pierre;5A", "Nmo", "Prénom")
         self.assertEqual((read.entries[0].users, len(read.name_columns)), ([], 3))
@@ -365,6 +409,17 @@ class SpanishTests(SynchronousTestCase):
             for other in others.split("/"):
                 text = f"Nombre;{heading}\nJuan Pérez;{stays}\nRosa Ortega Gil;{other}"
                 self.assertEqual(self.added(text), ["juan"], text)
+
+    def test_known_subtitle_decides_without_a_question(self):
+        for subtitle, added in (
+            *((each, ["juan"]) for each in ("BAJAS", "Alumnos dados de baja:", "Retirados", "Padres")),
+            *((each, ["juan", "rosa"]) for each in ("Altas", "Profesores:")),
+        ):
+            for text in (
+                f"Juan Pérez\n{subtitle}\nRosa Ortega Gil",
+                f"Nº;Alumno\n1;Pérez, Juan\n{subtitle};\n2;Ortega Gil, Rosa",
+            ):
+                self.assertEqual(self.added(text), added, text)
 
     def test_state_beside_a_status_is_none(self):
         self.assertEqual(self.added("Alumno;Estado;Estatus\nJuan Pérez;Baja California;Activo"), ["juan"])

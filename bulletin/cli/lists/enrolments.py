@@ -22,12 +22,14 @@ from bulletin.core.class_lists.groups import (
     Group,
     join_columns,
     sort_by_other_columns,
+    sort_by_subtitle,
     without_idle_questions,
 )
 from bulletin.core.class_lists.headings import NO_COLUMN, Column, Header
 from bulletin.core.class_lists.roles import OUTSIDER, ROLE_OF_MOODLE_TYPE, role_of
 from bulletin.core.class_lists.rows import Row, keyword
 from bulletin.core.class_lists.status import Status
+from bulletin.core.class_lists.subtitles import Subtitles
 from bulletin.core.class_lists.table import ColumnUse, Table, Verdict, split_table
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Refusal
@@ -161,14 +163,15 @@ class EnrolmentReader:
             table.rows.remove(row)
             result.footers.append(self._place(row))
         used = {index for each in courses.values() for index in each.values()}
+        subtitles = _subtitles(table, used)
         listed = []
-        for row in table.rows:
+        for row in (*subtitles.rows, *subtitles.footer):
             check_shape(table, row)
             for course, positions in courses.items():
                 cells = {kind: tidy(row.cell(index)) for kind, index in positions.items()}
                 if cells[Column.SPACE] or not course:
                     listed.append(_Listed(row, cells, table.verdict(row, statuses[course])))
-        result.groups, unchosen = self._sort(table, listed, used)
+        result.groups, unchosen = self._sort(table, listed, used, subtitles)
         for row, cells, verdict in listed:
             enrolment = self._enrolment(
                 row, cells, verdict, is_canvas=is_canvas, unchosen=unchosen.get(row.line)
@@ -180,7 +183,7 @@ class EnrolmentReader:
         return result
 
     def _sort(
-        self, table: Table, listed: Sequence[_Listed], used: Container[int]
+        self, table: Table, listed: Sequence[_Listed], used: Container[int], subtitles: Subtitles
     ) -> tuple[list[Group], dict[int, Doubt]]:
         """Return the groups of the active rows, and by its line a group that leaves a row out."""
         active = [each for each in listed if each.verdict.status is Status.ACTIVE]
@@ -188,7 +191,9 @@ class EnrolmentReader:
         insiders = {each.row.line for each in active if self._role(each.cells)[1] != OUTSIDER}
         outsiders = [position for position, row in enumerate(rows) if row.line not in insiders]
         columns = sort_by_other_columns(table, rows, used, wanted=self.choice.only)
-        groups, positions = join_columns(without_idle_questions(columns, outsiders))
+        by_subtitle = sort_by_subtitle(subtitles.of(rows), self.choice.only)
+        outsiders += (row for each in by_subtitle for row in each.rows_left_out())
+        groups, positions = join_columns([*by_subtitle, *without_idle_questions(columns, outsiders)])
         doubts = {
             i: Doubt(Cause.GROUP, groups[i].value, groups[i].heading) for i in self.choice.left_out(groups)
         }
@@ -326,6 +331,17 @@ class EnrolmentReader:
             )
         given = quote_input(space if has_user else user)
         raise UserError(message, line=row.line, given=given, most=NAME_BYTES_MAX)
+
+
+def _subtitles(table: Table, used: set[int]) -> Subtitles:
+    """Find the subtitles. A lone cell in a column that is read needs a colon, or else is a faulty row."""
+    read = used | {each.position for each in table.status_columns}
+    values = {row.cell(index) for row in table.rows for index in read}
+    return Subtitles(
+        table.rows,
+        is_person=lambda cells: len(cells) > 1 or (cells[0] in values and not cells[0].endswith(":")),
+        may_be_person=lambda _index, _cell: False,
+    )
 
 
 def _doubt_of_status(verdict: Verdict) -> Doubt | None:

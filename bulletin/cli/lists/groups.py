@@ -4,23 +4,28 @@ Known words choose as in the web UI. Where that would ask the user, a command st
 So a preview, the real run and a script all choose the same people.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from bulletin.cli.lists.options import as_argument
+from bulletin.cli.lists.options import ALL_GROUPS, as_argument
 from bulletin.cli.output import Printer
 from bulletin.core.class_lists.groups import OTHERS, Choice, Group
 from bulletin.core.class_lists.rows import keyword
+from bulletin.core.class_lists.subtitles import SUBTITLE
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+
+_NAMES_MIN: Final = 5
+"""Fewer different cells may well be roles or statuses."""
 
 _NO_GROUPS: Final = N_(
     "Nothing was changed, because --only matches no group under '{heading}'. Correct it, or remove it."
 )
 _UNKNOWN: Final = N_(
     "Nothing was changed, because unknown words sort the rows under these headings: {headings}. "
-    "Add this option, with only the groups that you mean: --only {option}"
+    "List the groups that you mean in --only, or write HEADING=:all: if a column doesn't matter. "
+    "This takes the known groups, or else the largest: --only {option}"
 )
 _UNKNOWN_WITHOUT_OPTION: Final = N_(
     "Nothing was changed, because unknown words sort the rows under these headings: {headings}. "
@@ -43,14 +48,17 @@ class TableChoice(NamedTuple):
 
         def is_chosen(group: Group) -> bool:
             chosen = self.only.get(keyword(group.heading))
-            return group.is_chosen if chosen is None else keyword(group.value) in chosen
+            if chosen is None:
+                return group.is_chosen
+            return keyword(group.value) in chosen or (ALL_GROUPS in chosen and group.choice is not Choice.OUT)
 
         return {position for position, group in enumerate(groups) if not is_chosen(group)}
 
     def check(self, groups: Sequence[Group]) -> None:
         """Refuse a misspelled ``--only``. One group may be absent, since a script's file changes."""
         for heading, chosen in self.only.items():
-            if not any(keyword(each.heading) == heading and keyword(each.value) in chosen for each in groups):
+            values = {keyword(each.value) for each in groups if keyword(each.heading) == heading}
+            if not values or {*values, ALL_GROUPS}.isdisjoint(chosen):
                 raise UserError(_NO_GROUPS, heading=heading)
 
 
@@ -76,7 +84,7 @@ def review_groups(show: Printer, groups: Sequence[Group], choice: TableChoice | 
             if counts := ", ".join(f"{labels.get(each.value, each.value)} ({each.rows})" for each in found):
                 show.notice(template, heading=heading, groups=counts)
     if headings := list(dict.fromkeys(each.heading for each in unknown)):
-        option = _as_option(_proposal(groups, headings))
+        option = ",".join(_proposal([each for each in groups if each.heading == one]) for one in headings)
         raise UserError(
             _UNKNOWN if choice else _UNKNOWN_WITHOUT_OPTION, option=option, headings=", ".join(headings)
         )
@@ -87,12 +95,16 @@ def review_groups(show: Printer, groups: Sequence[Group], choice: TableChoice | 
         )
 
 
-def _proposal(groups: Sequence[Group], headings: Iterable[str]) -> Iterator[Group]:
-    """Yield the groups to print. A column's unknown ones are among them unless its largest is the class."""
-    for heading in headings:
-        column = [each for each in groups if each.heading == heading]
-        proposed = (Choice.IN,) if column[0].is_chosen else (Choice.IN, Choice.ASK)
-        yield from (each for each in column if each.choice in proposed)
+def _proposal(column: Sequence[Group]) -> str:
+    """Return a column's part of the option to print. People paste it, so it has one unknown group at most.
+
+    A column whose cells hardly repeat holds names or the like, which a script must not list.
+    """
+    is_unknown = all(each.value and not each.is_chosen for each in column) and column[0].heading != SUBTITLE
+    if is_unknown and len(column) >= _NAMES_MIN and 3 * len(column) > 2 * sum(each.rows for each in column):
+        return f"{as_argument(column[0].heading)}={ALL_GROUPS}"
+    known = [each for each in column if each.is_chosen]
+    return _as_option(known or [each for each in column if each.choice is Choice.ASK][:1])
 
 
 def _as_option(groups: Iterable[Group]) -> str:

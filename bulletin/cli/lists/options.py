@@ -22,6 +22,9 @@ _STATUSES: Final = {
     "left-school": Status.LEFT_SCHOOL,
 }
 
+ALL_GROUPS: Final = ":all:"
+"""In ``--only``, every group under a heading, except those that a known word leaves out."""
+
 
 class Words(NamedTuple):
     """The user's meanings of some keywords. They take precedence over the usual ones."""
@@ -72,7 +75,9 @@ def _parse_groups(text: str) -> dict[str, set[str]]:
     for heading, equals, group in (each.partition("=") for each in _items(text)):
         if not (equals and keyword(heading)):
             raise UsageError(N_("give each group with its heading, as in Profile=Student,Profile=Teacher"))
-        groups.setdefault(keyword(heading), set()).add(keyword(group))
+        groups.setdefault(keyword(heading), set()).add(
+            ALL_GROUPS if group.strip() == ALL_GROUPS else keyword(group)
+        )
     return groups
 
 

@@ -10,6 +10,7 @@
     roles                 teachers, students, and people outside the class
     end_dates             the date on which an enrolment ends
     table                 finds the header, and reads each row's status
+    subtitles             the lines that divide a list, such as "Leavers:"
     groups                the columns that sort the rows into groups, such as pupils and guardians
     people                looks names up
     name_columns          which columns may hold the name, if their headings are unknown

@@ -7,7 +7,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from enum import Enum, auto
-from itertools import islice, zip_longest
+from itertools import islice, pairwise, zip_longest
 from typing import Final, NamedTuple
 
 from bulletin.core.class_lists.descriptive_columns import (
@@ -21,6 +21,7 @@ from bulletin.core.class_lists.headings import Column
 from bulletin.core.class_lists.roles import OUTSIDER, role_of, school_role_of
 from bulletin.core.class_lists.rows import Row, keyword
 from bulletin.core.class_lists.status import Status, is_likely_status, meaning, says_absent
+from bulletin.core.class_lists.subtitles import SUBTITLE, admits
 from bulletin.core.class_lists.table import Table
 
 COLUMNS_MAX: Final = 5
@@ -32,6 +33,10 @@ GROUPS_MAX: Final = 50
 OTHERS: Final = "..."
 """The value of the group that holds the cells that hardly repeat, such as dates or remarks."""
 
+_CODES_MAX: Final = 3
+"""So few numbers may be the codes of statuses, even in order."""
+
+_ROW_NUMBER: Final = re.compile(r"(\d{1,4})\.?")
 _DATA: Final = re.compile(r"@|^(?!.*[^\W\d]{4}).*\d\W?\d\W?\d")
 """An address, a date or a long number, but not a remark that has one."""
 
@@ -108,12 +113,24 @@ def sort_by_role(heading: str, roles: Sequence[str], withheld: Container[str]) -
     return [_sort_words(heading, roles, choices)] if any(roles) else []
 
 
-def sort_by_status(table: Table, rows: Sequence[Row]) -> Iterator[SortingColumn]:
-    """Yield the status columns that have unknown words. No row may have a known one that gives no access."""
+def sort_by_subtitle(subtitles: Sequence[str], wanted: Container[str]) -> list[SortingColumn]:
+    """Return the groups of a list's subtitles, if it has any. ``subtitles`` has the one above each row."""
+    if not (any(subtitles) or SUBTITLE in wanted):
+        return []
+    by_verdict = {True: Choice.IN, False: Choice.OUT, None: Choice.ASK}
+    choices = {each: by_verdict[admits(each)] if each else Choice.IN for each in set(subtitles)}
+    return [_sort(SUBTITLE, subtitles, choices)]
+
+
+def sort_by_status(table: Table, rows: Sequence[Row], wanted: Container[str]) -> Iterator[SortingColumn]:
+    """Yield the status columns that have unknown words, or are ``wanted``.
+
+    No row may have a known word that gives no access.
+    """
     for column in table.status_columns:
         verdicts = [table.read_status(row, column) for row in rows]
         choices = {each.cell: Choice.IN if each.status is Status.ACTIVE else Choice.ASK for each in verdicts}
-        if Choice.ASK in choices.values():
+        if Choice.ASK in choices.values() or keyword(column.heading) in wanted:
             yield _sort_words(column.heading, [each.cell for each in verdicts], choices)
 
 
@@ -137,10 +154,17 @@ def _choices(cells: Collection[str], default: Choice) -> dict[str, Choice]:
     return {**choices, "": Choice.IN if set(choices.values()) == {Choice.OUT} else default}
 
 
+def _numbers_rows(cells: Sequence[str]) -> bool:
+    """Return whether cells mostly count up. The count may skip a leaver, or restart below a subtitle."""
+    numbers = [int(match[1]) for cell in cells if (match := _ROW_NUMBER.fullmatch(cell))]
+    steps = sum(after == before + 1 for before, after in pairwise(numbers))
+    return len(numbers) == len(cells) < 2 * steps and len(set(numbers)) > _CODES_MAX
+
+
 def _is_harmless(table: Table, index: int, cells: Sequence[str]) -> bool:
     """Return whether a column is known not to say who belongs to the class."""
     header = table.header
-    if header.is_understood(index) or has_incidental_heading(header, index):
+    if header.is_understood(index) or has_incidental_heading(header, index) or _numbers_rows(cells):
         return True
     different = list(set(cells))
     if has_descriptive_heading(header, index):
@@ -171,6 +195,13 @@ def _without_individuals(cells: Sequence[str], is_name: Callable[[str], object])
 
 def _has_roles(column: SortingColumn) -> bool:
     return any(role_of(keyword(group.value)) for group in column.groups)
+
+
+def _has_few_groups(column: SortingColumn) -> bool:
+    """Return whether a word repeats among a few, unlike the identity numbers that only some people have."""
+    return 1 < len(column.groups) <= FEW_GROUPS and any(
+        each.value and each.rows > 1 for each in column.groups
+    )
 
 
 def _adds_everybody(column: SortingColumn) -> bool:
@@ -212,9 +243,7 @@ def sort_by_other_columns(
         column = _sort(heading, values, _choices(set(values), Choice.IN if is_harmless else Choice.ASK))
         if is_wanted or (len(column.groups) > 1 and not _adds_everybody(column)):
             asked.append(column)
-        elif _adds_everybody(column) and (
-            1 < len(column.groups) <= min(FEW_GROUPS, len(rows) - 1) or _has_roles(column)
-        ):
+        elif _adds_everybody(column) and (_has_few_groups(column) or _has_roles(column)):
             others.append(column)
     return sorted(asked, key=_rank) + sorted(others, key=_rank)[: max(0, COLUMNS_MAX - len(asked))]
 

@@ -2,11 +2,12 @@
 
 import re
 from collections.abc import Callable, Collection, Iterator, Sequence
-from itertools import chain, islice
+from itertools import chain, islice, repeat
 from typing import Final, NamedTuple
 
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.class_lists.descriptive_columns import is_full_name
 from bulletin.core.class_lists.end_dates import has_passed
 from bulletin.core.class_lists.groups import (
     Choice,
@@ -17,6 +18,7 @@ from bulletin.core.class_lists.groups import (
     sort_by_other_columns,
     sort_by_role,
     sort_by_status,
+    sort_by_subtitle,
     without_idle_questions,
 )
 from bulletin.core.class_lists.headings import Column, Header, numbered_header
@@ -25,6 +27,7 @@ from bulletin.core.class_lists.people import CANDIDATES_MAX, ListTooLong, People
 from bulletin.core.class_lists.roles import ROLE_COLUMNS, read_roles, role_of, school_role_of
 from bulletin.core.class_lists.rows import CELL_LENGTH_MAX, Row, bare, keyword
 from bulletin.core.class_lists.status import Status
+from bulletin.core.class_lists.subtitles import Subtitles
 from bulletin.core.class_lists.table import (
     COLUMNS_MAX,
     SEPARATOR,
@@ -123,6 +126,7 @@ def read_class_list(
     today: str = "",
     is_team: bool = False,
     name_columns: Collection[str] = (),
+    group_columns: Collection[str] = (),
 ) -> Reading:
     """Return an entry for each person in a text. Any thread may call this.
 
@@ -130,12 +134,14 @@ def read_class_list(
     :param today: the date in ISO format, to compare the rows' end dates with.
     :param is_team: whether this is a team's board, where an unknown role is a job title.
     :param name_columns: the headings, or the numbers from 1, of the columns that hold the name.
+    :param group_columns: the headings whose groups are returned even if nothing needs choosing there.
     :raises ListTooSlow: ``is_overdue`` returned true.
     :raises ListTooLong: see `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
     """
     is_one_line = len(text.strip().splitlines()) == 1
     people, entries = People(names, is_overdue, reveals_claims=reveals_claims, is_one_line=is_one_line), []
-    reader = _Reader(people, text, today, set(map(keyword, name_columns)), adding=adding, is_team=is_team)
+    named, wanted = set(map(keyword, name_columns)), set(map(keyword, group_columns))
+    reader = _Reader(people, text, today, named, wanted=wanted, adding=adding, is_team=is_team)
     for entry in reader.entries():
         entries.append(_finished(entry, people))
         if len(entries) > ENTRIES_MAX:
@@ -183,13 +189,22 @@ def _has_gaps(rows: Sequence[Row]) -> bool:
 
 class _Reader:
     def __init__(
-        self, people: People, text: str, today: str, named: set[str], *, adding: bool, is_team: bool
+        self,
+        people: People,
+        text: str,
+        today: str,
+        named: set[str],
+        *,
+        wanted: set[str],
+        adding: bool,
+        is_team: bool,
     ) -> None:
         self._adding = adding
         self._is_team = is_team
         self._today = today
         self._people = people
         self._named = named
+        self._wanted = wanted
         self._cells_left = UNLABELLED_CELLS_MAX
         self._header, rows = split_table(text, self._is_header, names_account=self._names_account)
         self._lines = list(islice(rows, ENTRIES_MAX + TITLE_ROWS_MAX + 1))
@@ -256,7 +271,42 @@ class _Reader:
         is_unread = not is_typed and len(rows) > 1 and not any(entry.users for entry in entries)
         if is_unread or _has_gaps(lines):
             return self._ask(header or self._numbered_header(), lines)
-        return iter(entries)
+        return self._under_subtitles(entries) if self._adding else iter(entries)
+
+    def _under_subtitles(self, entries: list[Entry]) -> Iterator[Entry]:
+        """Sort the entries of a plain list, which has one for each line."""
+        by_line = {row.line: entry for row, entry in zip(self._lines, entries, strict=True)}
+        subtitles = self._subtitles(self._lines, [0], [entry.text for entry in entries if entry.users])
+        above = subtitles.of(subtitles.rows)
+        if len(set(above)) == 1 and above[0]:  # Only a title, which may instead be an unknown name.
+            yield from entries
+            return
+        self.groups, positions = join_columns(sort_by_subtitle(above, self._wanted))
+        for row, groups in zip(subtitles.rows, positions or repeat(()), strict=False):
+            yield from self._if_chosen(by_line[row.line]._replace(groups=groups))
+        yield from (by_line[row.line] for row in subtitles.footer)
+
+    def _subtitles(self, rows: Sequence[Row], columns: Collection[int], names: Sequence[str]) -> Subtitles:
+        """Find the subtitles, given the columns in which one cell can name a person, and the others' names."""
+        are_full_names = 2 * sum(map(is_full_name, names)) > len(names)
+
+        def is_person(cells: list[str]) -> bool:
+            is_partial = not cells[0].endswith(":") and self._people.with_words(bare(cells[0]))
+            return bool(is_partial) or self._names_account(cells)
+
+        def may_be_person(index: int, cell: str) -> bool:
+            is_unlike = are_full_names and cell[:1].isupper() and not is_full_name(cell)
+            return index in columns and not is_unlike
+
+        return Subtitles(rows, is_person, may_be_person)
+
+    def _if_chosen(self, entry: Entry) -> Iterator[Entry]:
+        """Yield an entry, unless one of its groups leaves it out."""
+        unchosen = next((self.groups[each] for each in entry.groups if not self.groups[each].is_chosen), None)
+        if unchosen and self._adding:
+            self.left_out.append(entry._replace(status=unchosen.label))
+        else:
+            yield entry
 
     def _ask(self, header: Header, lines: Sequence[Row]) -> Iterator[Entry]:
         """Choose nobody until the user has said which columns hold the name."""
@@ -366,7 +416,10 @@ class _Reader:
 
     def _unlabelled(self, row: _Row, *, is_alone: bool = False) -> Entry:
         label = _label(row.names)
-        if users := self._whole_row(row):
+        users = self._whole_row(row)
+        if len(row.names) == 1 and not is_alone:
+            users = unique(users, self._inverted(bare(row.names[0]), is_found=bool(users)))
+        if users:
             users = self._with_rivals(label, users, is_alone=is_alone)
             return Entry(label, _agree([users, *map(self._by_email, row.cells)]))
         return self._undecided(row)
@@ -416,19 +469,27 @@ class _Reader:
         ):
             raise ListTooLong
         self.columns = table.column_use(chain(*who.columns, roles, ends))
-        verdicts = {row.line: self._status(table, row, ends) for row in table.rows}
+        rows, footer, subtitles = table.rows, [], None
+        if self._adding:
+            whole_names = [] if who.surnames else who.given
+            names = [row.cell(index) for row in rows for index in whole_names]
+            subtitles = self._subtitles(rows, [*whole_names, *who.logins, *who.emails, *who.ids], names)
+            rows, footer = subtitles.rows, subtitles.footer
+        verdicts = {row.line: self._status(table, row, ends) for row in rows}
         choosable = [
-            row
-            for row in table.rows
-            if verdicts[row.line][0] is Status.ACTIVE and not table.has_extra_cells(row)
+            row for row in rows if verdicts[row.line][0] is Status.ACTIVE and not table.has_extra_cells(row)
         ]
-        sort = self._sort_for_adding if self._adding else self._sort_for_removal
-        self.groups, positions = sort(table, choosable, set(chain(*who.columns)))
+        used = set(chain(*who.columns))
+        self.groups, positions = (
+            self._sort_for_adding(table, choosable, used, subtitles.of(choosable))
+            if subtitles
+            else self._sort_for_removal(table, choosable, used)
+        )
         groups_by_line = {row.line: each for row, each in zip(choosable, positions, strict=False)}
         role_heading = table.heading(roles[0]) if roles else None
         staff = [_staff_role(each, is_stated=each.heading == role_heading) for each in self.groups]
         is_unclear = False
-        for row in table.rows:
+        for row in rows:
             if table.has_extra_cells(row):
                 is_sorted = statuses or roles or ends or self.groups or unknown
                 yield (self._undecided if is_sorted else self._unlabelled)(self._row(row.text, row.cells))
@@ -437,15 +498,13 @@ class _Reader:
             role = next(filter(None, (staff[each] for each in groups)), "")
             entry = self._labelled(row, who)._replace(groups=groups, role=role)
             is_unclear |= status is Status.ACTIVE and len(entry.users) != 1
-            unchosen = next((self.groups[each] for each in groups if not self.groups[each].is_chosen), None)
             if status is Status.UNKNOWN:
                 yield Entry(f"{entry.text} (status: {stated}?)", [], status=stated)
             elif status is not Status.ACTIVE:
                 self.left_out.append(entry._replace(status=stated))
-            elif unchosen and self._adding:
-                self.left_out.append(entry._replace(status=unchosen.label))
             else:
-                yield entry
+                yield from self._if_chosen(entry)
+        yield from (Entry(_label(row.cells), []) for row in footer)
         if unknown and is_unclear and (who.given or not who.logins):
             self.name_columns = judge.question(unknown)
 
@@ -468,40 +527,60 @@ class _Reader:
     def _other_columns(self, table: Table, rows: list[Row], used: set[int]) -> list[SortingColumn]:
         people, used = self._people, {*used, *table.header.find(Column.END, *ROLE_COLUMNS)}
         columns = sort_by_other_columns(
-            table, rows, used, is_name=people.with_words, check_deadline=people.check_deadline
+            table,
+            rows,
+            used,
+            wanted=self._wanted,
+            is_name=people.with_words,
+            check_deadline=people.check_deadline,
         )
         if len(columns) > _SORTING_COLUMNS_MAX:
             raise ListTooLong
         return columns
 
-    def _sort_for_adding(self, table: Table, rows: list[Row], used: set[int]) -> Sorting:
+    def _sort_for_adding(
+        self, table: Table, rows: list[Row], used: set[int], subtitles: list[str]
+    ) -> Sorting:
         by_role = []
         if columns := table.header.find(*ROLE_COLUMNS):
             roles, withheld = read_roles(
                 table.header, rows, self._people.check_deadline, is_team=self._is_team
             )
             by_role = sort_by_role(table.heading(columns[0]), roles, withheld)
-        outsiders = [row for each in by_role for row in each.rows_left_out()]
+        by_subtitle = sort_by_subtitle(subtitles, self._wanted)
+        outsiders = [row for each in (*by_subtitle, *by_role) for row in each.rows_left_out()]
         others = without_idle_questions(self._other_columns(table, rows, used), outsiders)
-        return join_columns([*by_role, *sort_by_status(table, rows), *others])
+        return join_columns([*by_subtitle, *by_role, *sort_by_status(table, rows, self._wanted), *others])
 
     def _sort_for_removal(self, table: Table, rows: list[Row], used: set[int]) -> Sorting:
         """Ask about the columns with unknown words, which may say who stays. A known role doesn't matter."""
         columns = [
             each._replace(groups=[group._replace(choice=Choice.ASK) for group in each.groups])
-            for each in self._other_columns(table, rows, used)
-            if any(group.choice is Choice.ASK for group in each.groups)
+            for each in (*sort_by_status(table, rows, self._wanted), *self._other_columns(table, rows, used))
+            if any(
+                group.choice is Choice.ASK or keyword(group.heading) in self._wanted for group in each.groups
+            )
         ]
         return join_columns(columns)
 
     def _called(self, name: list[str], who: _Identifiers) -> list[str]:
         """Return whom a name in one or more cells means. Registers often put the surnames first."""
-        people, words = self._people, name[0].split()
-        users = people.called_together(name)
-        is_one_cell = len(name) == 1 and "," not in name[0] and len(words) > 1
-        if is_one_cell and (who.is_surname_first or (len(words) > 2 and not users)):
-            return unique(users, people.called_in_any_order(words))
-        return users
+        users = self._people.called_together(name)
+        if len(name) > 1:
+            return users
+        return unique(users, self._inverted(name[0], is_found=bool(users), is_expected=who.is_surname_first))
+
+    def _inverted(self, name: str, *, is_found: bool, is_expected: bool = False) -> list[str]:
+        """Return whom a name means if it begins with the surnames, without a comma.
+
+        Two words need a sign of that, such as the capitals of "DUBOIS Léa": Maria Ana is not Ana Maria.
+        """
+        words = name.split()
+        if "," in name or len(words) < 2 or not self._people.with_words(name):
+            return []
+        is_marked = words[0].isupper() and not words[-1].isupper()
+        is_likely = is_expected or is_marked or (len(words) > 2 and not is_found)
+        return self._people.called_in_any_order(words) if is_likely else []
 
     def _labelled(self, row: Row, who: _Identifiers) -> Entry:
         people, cells = self._people, row.cells

@@ -18,7 +18,7 @@ from bulletin.core.wire.fields import FLAG, Field, Integer, Real, list_of, strin
 FOUND_DEFAULT: Final = 20
 FOUND_MAX: Final = 500
 TYPED_LENGTH_MAX: Final = 200
-NAME_COLUMNS_MAX: Final = 100
+HEADINGS_MAX: Final = 100
 CLASS_LIST_BYTES_MAX: Final = 768 * KIB
 
 _NAMES: Final = list_of(validation.name)
@@ -182,6 +182,7 @@ class ReadClassList(Query):
 
     :param adding: whether these people will get access. Only then do groups and end dates leave rows out.
     :param name_columns: the headings of the columns that hold the name, if a reply has asked for them.
+    :param group_columns: the headings whose groups the reply must have, even if there is only one.
     """
 
     tariff = Tariff.RESENT
@@ -189,9 +190,8 @@ class ReadClassList(Query):
     user: Annotated[str, OPTIONAL_USER]
     text: Annotated[str, Field("texto text", _text)]
     adding: Annotated[bool, Field("adding", is_true, default=False)] = False
-    name_columns: Annotated[
-        tuple[str, ...], Field("name_columns", list_of(_typed, NAME_COLUMNS_MAX), ())
-    ] = ()
+    name_columns: Annotated[tuple[str, ...], Field("name_columns", list_of(_typed, HEADINGS_MAX), ())] = ()
+    group_columns: Annotated[tuple[str, ...], Field("group_columns", list_of(_typed, HEADINGS_MAX), ())] = ()
 
 
 @value

@@ -39,6 +39,7 @@ def class_list_page(selection: ClassList) -> ClassListPage:
             today=selection.today,
             is_team=selection.is_team,
             name_columns=selection.name_columns,
+            group_columns=selection.group_columns,
         )
     except (ListTooLong, ListTooSlow) as error:
         return ClassListPage((), more=False, is_overdue=isinstance(error, ListTooSlow))

@@ -274,6 +274,7 @@ class ClassList:
     adding: bool = False
     is_team: bool = False
     name_columns: tuple[str, ...] = ()
+    group_columns: tuple[str, ...] = ()
 
 
 Selection = (

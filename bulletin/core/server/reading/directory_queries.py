@@ -178,7 +178,14 @@ def _read_class_list(board: StateMachine, request: Request, query: ReadClassList
     today = datetime.fromtimestamp(request.time, UTC).date().isoformat()
     is_team = board.settings.get(PURPOSE) == TEAM
     selection = ClassList(
-        query.text, board.names, reveals_claims, today, query.adding, is_team, query.name_columns
+        query.text,
+        board.names,
+        reveals_claims,
+        today,
+        query.adding,
+        is_team,
+        query.name_columns,
+        query.group_columns,
     )
     return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
 

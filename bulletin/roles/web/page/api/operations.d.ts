@@ -619,7 +619,8 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'texto' | 'text', string>
     & May<'adding', boolean>
-    & May<'name_columns', string[]>;
+    & May<'name_columns', string[]>
+    & May<'group_columns', string[]>;
   type Remind =
     & May<'user', string>
     & May<'canal' | 'channel' | 'name', string>

@@ -6,6 +6,7 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 
 const say = sentenceTable({
   groups: 'Whom to include, by {heading}',
+  subtitles: 'Whom to include, by the subtitle above them',
   emptyGroup: '(empty)',
   otherGroup: '(other)',
   unknownGroups: 'Some words are unknown. Tick whom to include under each heading.',
@@ -39,7 +40,7 @@ export class GroupChooser {
       element('label', { className: 'tick' }, this.#boxes[index], element('bdi', {}, value === '...' ? say('otherGroup') : value || say('emptyGroup')), ' ', element('span', { className: 'muted' }, `(${rows})`)));
     const headings = new Set(groups.map(({ heading }) => heading));
     this.element.replaceChildren(...[...headings].map((heading) =>
-      element('fieldset', {}, element('legend', {}, say('groups', { heading })), ...labels.filter((_, index) => groups[index].heading === heading))));
+      element('fieldset', {}, element('legend', {}, heading === 'subtitle' ? say('subtitles') : say('groups', { heading })), ...labels.filter((_, index) => groups[index].heading === heading))));
     let ticked = this.#ticked();
     const follow = () => this.changed(ticked, (ticked = this.#ticked()));
     this.element.onchange = follow;

@@ -170,7 +170,7 @@ export class PeoplePicker {
       }
       const groups = sorting && new sorting.GroupChooser((before, after) => this.#regroup(before, after));
       const ignored = table.ignored?.filter((each) => !table.groups?.some(({ heading }) => heading === each));
-      if (table.used) {
+      if (table.used || table.groups) {
         this.#table = { ...table, ignored: ignored?.length ? ignored : undefined };
         this.#question.replaceChildren(groups?.element ?? '');
       }
