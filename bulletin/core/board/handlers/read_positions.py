@@ -169,5 +169,5 @@ def _mark_read(board: BoardState, actor: Actor, _command: Command, batch: Positi
 
 MARK_READ: Final = CommandRule(
     kind=104, payload=PositionBatch, handler=_mark_read,
-    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True, for_guests=True,
 )  # fmt: skip

@@ -439,7 +439,7 @@ OPEN_TO_GUESTS = {
     *("resolve", "keep_waiting", "follow", "mark_thread", "mark_thread_unread", "upload", "cancel_upload"),
     *("message", "group", "lido", "avisos", "bloqueado", "conversa_silenciada", "sossego", "pausa"),
     *("save", "remind", "saved", "schedule", "later"),
-    *("apelido", "ficha", "topico", "canal_favorito", "conversa_favorita"),
+    *("apelido", "ficha", "topico", "canal_favorito", "conversa_favorita", "mark_read"),
 }
 """The operations and settings that a guest may use. Before you add one, limit its reply to what a guest sees."""
 
