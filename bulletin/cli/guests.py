@@ -34,6 +34,16 @@ def format_end(until: float) -> str:
     return format_time(until - 1)
 
 
+def say_when_access_ends(show: Printer, until: float, now: float) -> None:
+    """Tell a past date apart, since it may be a mistyped year."""
+    if not until:
+        show.say(N_("Their access has no end date."))
+    elif until > now:
+        show.say(N_("Their access ends at {time}."), time=format_end(until))
+    else:
+        show.say(N_("That date is past, so their access has ended. A later date restores it."))
+
+
 def guest_status(show: Printer, person: Person, now: float) -> str:
     """Return a note for a list of people, which is empty for a member."""
     if not person.guest_until:

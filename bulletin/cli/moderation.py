@@ -292,6 +292,8 @@ def _describe_people(language: Language, settings: Mapping[str, Any], now: float
         users = ", ".join(shown_name(user) for user, user_role in settings[ROLE].items() if user_role == role)
         if users:
             yield say(message, users=users)
+    if guests := settings.get("visitantes"):
+        yield say(N_("Guests among them: {users}"), users=", ".join(map(shown_name, guests)))
     for user, until in settings[MUTED].items():
         if until > now + BAN_SECONDS / 2:
             yield say(N_("Banned: {user}"), user=escape_controls(user))

@@ -29,7 +29,7 @@ from bulletin.cli.members import report_revoked
 from bulletin.cli.output import describe_refusal, name_list
 from bulletin.cli.progress import Progress
 from bulletin.cli.spreadsheets import as_cell, table_line
-from bulletin.core.board.settings import BANNED
+from bulletin.core.board.settings import BANNED, GUEST
 from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.operations.accounts import Account
@@ -118,6 +118,13 @@ async def remove_user(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
     await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
     _warn_of_invitations(admin, preview)
+
+
+async def make_guest(admin: Admin, name: str) -> None:
+    """Demote a member. Name the webhooks that this revokes."""
+    preview = await _preview_removal(admin, [name])
+    await send_request(admin, SetSetting("", GUEST, "", name, True))
+    report_revoked(admin.show, preview.webhooks)
 
 
 def _warn_of_invitations(admin: Admin, preview: RemovalPreview) -> None:

@@ -7,6 +7,8 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.board.settings import (
+    INVITE_ONLY,
+    POLICY,
     PRIVACY_URL,
     PURPOSE,
     PURPOSES_WITH_TEACHERS,
@@ -70,15 +72,21 @@ async def teachers(admin: Admin) -> None:
     "purpose",
     N_(
         "Shows or sets what the board is for: school (with minors), university or team. At a school or a "
-        "university, teachers have a badge. The purpose changes no permission."
+        "university, teachers have a badge. On an invite-only team's board, a space's link creates guests."
     ),
     Argument(N_("PURPOSE"), "name", choice(*_PURPOSE_BY_NAME), optional=True),
     options=(YES,),
 )
 async def purpose(admin: Admin, name: str | None, *, yes: bool) -> None:
-    current = (await fetch_settings(admin)).get(PURPOSE) or ""
+    board = await fetch_settings(admin)
+    current = board.get(PURPOSE) or ""
     if name is not None:
         chosen = _PURPOSE_BY_NAME[name]
+        if current == TEAM != chosen and board[POLICY] == INVITE_ONLY:
+            warning = N_(
+                "The links of spaces, also existing ones, will create members, who read all public channels."
+            )
+            await admin.warn_and_confirm(warning, yes=yes)
         if chosen in PURPOSES_WITH_TEACHERS and current not in PURPOSES_WITH_TEACHERS:
             await _confirm_badges(admin, yes=yes)
         await send_request(admin, SetSetting("", PURPOSE, "", "", chosen))

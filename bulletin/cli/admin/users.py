@@ -14,7 +14,7 @@ from bulletin.cli.admin.control_client import (
 )
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import export_user
-from bulletin.cli.guests import format_end, guest_fields, parse_last_day
+from bulletin.cli.guests import format_end, guest_fields, parse_last_day, say_when_access_ends
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
 from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
@@ -284,15 +284,15 @@ async def _apply_action(
 
 
 async def _set_guest(admin: Admin, name: str, until: Value, *, is_guest: bool) -> None:
-    if not (is_guest and (await fetch_settings(admin, name))[settings.GUEST]):
-        await send_request(admin, SetSetting("", settings.GUEST, "", name, is_guest or None))
-    if is_guest:
+    if not is_guest:
+        await send_request(admin, SetSetting("", settings.GUEST, "", name, None))
+        admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
+    else:
+        if not (await fetch_settings(admin, name))[settings.GUEST]:
+            await departures.make_guest(admin, name)
         await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, until))
         admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
-    else:
-        admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
-    if isinstance(until, float):
-        admin.show.say(N_("Their access ends at {time}."), time=format_end(until))
+        say_when_access_ends(admin.show, until if isinstance(until, float) else 0.0, admin.now().wall)
     admin.show.record(user=name, guest=is_guest, guest_until=until)
 
 

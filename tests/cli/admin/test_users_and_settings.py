@@ -171,6 +171,23 @@ class AdminCommandTests(LeaderCommandCase):
         self.admin("users", "eva", "member")
         self.assertNotIn("guest", self.admin("users", "eva")[1][0])
 
+    def test_demotion_names_the_webhooks_that_it_revokes(self):
+        token = self.assert_succeeds("login", user="ana", password="segredo")["token"]
+        key = "bib_" + "k" * 32
+        self.assert_succeeds(
+            "create_webhook", user="ana", token=token, channel="geral", name="alertas", key=key
+        )
+        self.admin("policy", "invite")
+        self.admin("users", "ana", "guest")
+        self.assertIn(b"alertas", self.err.getvalue())
+
+    def test_team_confirms_a_purpose_under_which_its_links_create_members(self):
+        self.admin("policy", "invite")
+        self.admin("purpose", "team")
+        self.assertNotEqual(self.admin("purpose", "university")[0], 0)
+        self.assertEqual(self.admin("purpose", "team"), (0, [{"purpose": "team"}]))
+        self.assertEqual(self.admin("purpose", "university", "--yes"), (0, [{"purpose": "university"}]))
+
     def test_mistyped_invitation_for_guests_invites_no_members(self):
         self.admin("policy", "invite")
         for words in (
