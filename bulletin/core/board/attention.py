@@ -81,7 +81,7 @@ class Viewer:
     :data:`UNFOLLOWED` or None; and ``replied_to`` is the `parent_author` of the post's parent, or empty.
 
     :param joined: the log position after which mentions of everyone include the user.
-    :param arrivals: the ``seq`` after which they do, in the private channels that the user joined late.
+    :param arrivals: the ``seq`` after which they do, in the channels that the user joined late.
     :param blocked: the blocked people, with their bots.
     :param blocked_webhooks: the channel and name of each of their webhooks.
     :param is_quiet: whether quiet hours or a pause apply.

@@ -426,12 +426,12 @@ LAST_DELETED: Final = declare("ultimas_apagadas", Scope.CHANNEL, Key.NONE, inter
 BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.KEY, export=False)])
-"""The Lamport clock at which a bot was last added to a private channel. Its updates omit earlier posts."""
+"""The Lamport clock at which a role last let a bot read a channel. Its updates omit earlier posts."""
 
 ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, record(Arrival),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.KEY, export=False)])
-"""The user's latest `Arrival` in a private channel that had posts."""
+"""The user's latest `Arrival` in a channel that had posts, and that they can read only with a role."""
 
 RECEIPTS_FROM: Final = declare("vistos_desde", Scope.CHANNEL, Key.NONE, count(),
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,

@@ -184,7 +184,7 @@ class BoardModel:
 
     def apply(self, command: Command, position: int = 0) -> WriteOutcome:
         """Apply the next operation of the log, and return the outcome that its client should see."""
-        self._position = position
+        self._position, self._reports.time = position, command.time
         requester, content = self.accounts.requester_of(command), content_of_command(command)
         first = self._retries.find(command, requester.auth, content)
         if first is not None:

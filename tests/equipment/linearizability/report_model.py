@@ -37,15 +37,21 @@ class ModelReport:
 
 @attrs.define(eq=False)
 class Reports:
-    """The open reports, oldest first."""
+    """The open reports, oldest first.
+
+    :param time: the latest command's time, since that of a read is not in the log.
+    """
 
     _accounts: Accounts
+    time: float = 0.0
     _open: list[ModelReport] = attrs.Factory(list)
 
     def _moderators(self, report: ModelReport) -> set[str]:
         roles = self._accounts.of("papel", report.channel)
         moderators = {user for user, role in roles.items() if role in ("dono", "moderador")}
-        return set() if report.accused in moderators | self._accounts.administrators else moderators
+        if report.accused in moderators | self._accounts.administrators:
+            return set()
+        return {user for user in moderators if not self._accounts.has_ended(user, self.time)}
 
     def _reviewers(self, report: ModelReport) -> set[str]:
         return self._moderators(report) or self._accounts.administrators - {report.accused}

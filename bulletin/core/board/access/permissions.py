@@ -222,6 +222,11 @@ def is_private(settings: BoardSettings, channel: str) -> bool:
     return channel in settings.by_subject(PRIVATE)
 
 
+def needs_role(settings: BoardSettings, user: str, channel: str) -> bool:
+    """Return whether a user reads a channel only with a role."""
+    return is_private(settings, channel) or user in settings.guests.names
+
+
 def is_free_name(settings: BoardSettings, name: str) -> bool:
     """Return whether a name has no password, and is not that of a removed user."""
     return not (settings.users.has_password(name) or settings.users.is_banned(name))
@@ -253,5 +258,4 @@ def may_read(settings: BoardSettings, reader: str, auth: AuthMethod, kind: Strea
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
         return not _is_inbox_protected(settings, stream) or reader == stream
-    needs_role = is_private(settings, stream) or reader in settings.guests.names
-    return not needs_role or settings.roles.role_in(stream, reader) is not None
+    return not needs_role(settings, reader, stream) or settings.roles.role_in(stream, reader) is not None

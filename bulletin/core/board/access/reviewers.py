@@ -1,4 +1,7 @@
-"""Decides who reviews the report of a post. Reviewers follow the current roles, and are never bots."""
+"""Decides who reviews the report of a post. Reviewers follow the current roles.
+
+They are never bots, or guests whose access has ended.
+"""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -21,8 +24,9 @@ _STAFF_ROLES: Final = OWNER, MODERATOR
 class Reviewers:
     """The reviewers at one moment. It reads each roster once, so don't keep it across a change."""
 
-    def __init__(self, settings: BoardSettings) -> None:
+    def __init__(self, settings: BoardSettings, time: float) -> None:
         self._settings: Final = settings
+        self._time: Final = time
         self._staff_by_queue: Final[dict[str, frozenset[str]]] = {}
 
     def current_queue(self, queue: str, accused: Accused) -> str:
@@ -51,16 +55,16 @@ class Reviewers:
 
     def _staff(self, queue: str) -> frozenset[str]:
         if queue not in self._staff_by_queue:
-            self._staff_by_queue[queue] = (
-                self._settings.roles.staff_of(queue)
-                if queue
-                else frozenset(self._settings.get_all(ADMINISTRATOR))
+            settings = self._settings
+            staff = settings.roles.staff_of(queue) if queue else settings.get_all(ADMINISTRATOR)
+            self._staff_by_queue[queue] = frozenset(
+                user for user in staff if not settings.guests.has_ended(user, self._time)
             )
         return self._staff_by_queue[queue]
 
 
 def route_report(
-    board: BoardState, stream: str, author: str, *, by_webhook: bool, to_administrators: bool
+    board: BoardState, stream: str, author: str, time: float, *, by_webhook: bool, to_administrators: bool
 ) -> tuple[str, Accused]:
     """Return the queue and the accused for a new report of this author's post."""
     settings = board.settings
@@ -80,12 +84,12 @@ def route_report(
     to_administrators = to_administrators or not moderators_get_reports(settings, stream)
     # Administrators can't clear the moderators' queues, so they take the overflow.
     queue = stream if is_channel and not to_administrators and settings.reports.has_room(stream) else ""
-    return Reviewers(settings).current_queue(queue, accused), accused
+    return Reviewers(settings, time).current_queue(queue, accused), accused
 
 
 def neglected_reports(settings: BoardSettings, time: float) -> dict[str, Any]:
     """Count the reports that nobody can review, and the overdue ones of each queue, for the doctor."""
-    reviewers, unreviewable, overdue = Reviewers(settings), 0, Counter[str]()
+    reviewers, unreviewable, overdue = Reviewers(settings, time), 0, Counter[str]()
     for report in settings.reports.by_id.values():
         if not reviewers.of(report.queue, report.accused):
             unreviewable += 1
@@ -94,7 +98,7 @@ def neglected_reports(settings: BoardSettings, time: float) -> dict[str, Any]:
     return {"unreviewable": unreviewable, "overdue": dict(overdue)}
 
 
-def reports_for(settings: BoardSettings, user: str) -> list[OpenReport]:
+def reports_for(settings: BoardSettings, user: str, time: float) -> list[OpenReport]:
     """Return the open reports that an authenticated user reviews, in no fixed order."""
     index = settings.reports
     candidates: Iterable[OpenReport] = index.by_id.values()
@@ -105,11 +109,11 @@ def reports_for(settings: BoardSettings, user: str) -> list[OpenReport]:
             if settings.roles.role_in(each, user) in _STAFF_ROLES
         ]
         candidates = (report for queue in queues for report in index.in_queue(queue))
-    return Reviewers(settings).visible_to(user, candidates)
+    return Reviewers(settings, time).visible_to(user, candidates)
 
 
-def kept_reports_for(settings: BoardSettings, user: str) -> list[KeptReport]:
+def kept_reports_for(settings: BoardSettings, user: str, time: float) -> list[KeptReport]:
     """Return the kept reports that an authenticated user may see, in no fixed order."""
     if not settings.users.is_administrator(user):
         return []
-    return Reviewers(settings).visible_to(user, settings.reports.kept.by_id.values())
+    return Reviewers(settings, time).visible_to(user, settings.reports.kept.by_id.values())

@@ -106,14 +106,16 @@ def _may_reveal(settings: BoardSettings, actor: Actor, command: Command, lookup:
     is_barred = bool(settings.bots.owner_of(user)) or settings.roles.is_muted(user, channel, actor.time)
     if is_barred or not is_moderator(settings, user, actor.auth, channel):
         return False
-    reviews = Reviewers(settings).visible_to(user, settings.reports.open_and_kept(channel, lookup.seq))
+    reviews = Reviewers(settings, actor.time).visible_to(
+        user, settings.reports.open_and_kept(channel, lookup.seq)
+    )
     return bool(reviews) or may_read(settings, user, actor.auth, StreamKind.CHANNEL, channel)
 
 
 def _reveal(board: BoardState, actor: Actor, command: Command, lookup: AskerLookup) -> None:
     settings, post = board.settings, (command.target, lookup.seq)
     # A kept report outlasts the channel, and with it the record of the asker.
-    kept = Reviewers(settings).visible_to(actor.user, settings.reports.kept.of_post(*post))
+    kept = Reviewers(settings, actor.time).visible_to(actor.user, settings.reports.kept.of_post(*post))
     if not any(each.accused.asker for each in kept):
         CHANNEL.check(board, actor, command, lookup)
         if settings.anonymous.author_of(*post) is None:

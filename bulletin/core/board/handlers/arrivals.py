@@ -1,4 +1,4 @@
-"""Records when a user gets access to a private channel, which is where their unread posts begin.
+"""Records when a role lets a user read a channel, which is where their unread posts begin.
 
 It is kept apart from the read position, because joining is not reading.
 """
@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
-from bulletin.core.board.access.permissions import is_private
+from bulletin.core.board.access.permissions import needs_role
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
@@ -31,7 +31,7 @@ def record_arrivals(board: BoardState, actor: Actor, channels: Iterable[str], us
     settings = board.settings
     generations = settings.get_all(READ_GENERATION, user)
     for channel in channels:
-        if (seq := board.last_seq(channel)) and is_private(settings, channel):
+        if (seq := board.last_seq(channel)) and needs_role(settings, user, channel):
             settings.set(ARRIVAL, channel, user, _shared_arrival(seq, generations.get(channel, 0)))
 
 
@@ -41,7 +41,7 @@ def drop_departed(settings: BoardSettings) -> None:
         (row.subject, row.which) for row in settings.added_or_removed if row.setting == ROLE and not row.value
     }
     for roster, user in sorted(removed):
-        if is_private(settings, roster) and not settings.roles.role_in(roster, user):
+        if needs_role(settings, user, roster) and not settings.roles.role_in(roster, user):
             for channel in settings.spaces.sharing_roster(roster):
                 settings.discard(ARRIVAL, channel, user)
 

@@ -43,7 +43,7 @@ def keep_reports(board: BoardState, actor: Actor, stream: str, seq: int) -> None
         if report.stored.text not in versions and index.kept.has_room() and not is_accused:
             settings.set(KEPT_REPORT, "", report.key, _as_evidence(report, actor.time + days * DAY))
             versions.add(report.stored.text)
-    for report in Reviewers(settings).visible_to(actor.user, reports):
+    for report in Reviewers(settings, actor.time).visible_to(actor.user, reports):
         if report.stored.text in versions:
             settings.set(REPORT, report.queue, report.key, None)
 
@@ -81,7 +81,7 @@ class Extension(Payload):
 def _extend_or_discard(board: BoardState, actor: Actor, _command: Command, extension: Extension) -> None:
     settings = board.settings
     report = settings.reports.kept.by_id.get(extension.report)
-    if report is None or not Reviewers(settings).visible_to(actor.user, [report]):
+    if report is None or not Reviewers(settings, actor.time).visible_to(actor.user, [report]):
         raise Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT)
     if extension.days:
         end = max(report.stored.kept_until, actor.time) + extension.days * DAY

@@ -47,7 +47,12 @@ def _new_report(board: BoardState, actor: Actor, command: Command, post: Reporte
     author, holder = actor.findings.author, board.settings.bots.account_of(actor.owner)
     text, posted_at, by_webhook = actor.findings.copy
     queue, accused = route_report(
-        board, command.target, author, by_webhook=by_webhook, to_administrators=post.to_administrators
+        board,
+        command.target,
+        author,
+        actor.time,
+        by_webhook=by_webhook,
+        to_administrators=post.to_administrators,
     )
     stored = StoredReport(
         reporter=actor.user, holder=holder, time=actor.time, reason=command.message,
@@ -68,7 +73,7 @@ def _check_report(board: BoardState, actor: Actor, command: Command, post: Repor
     asker = settings.anonymous.author_of(*report.post) if actor.owner else None
     if (asker or report.accused.account) == settings.bots.account_of(report.stored.reporter):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST)
-    if not Reviewers(settings).of(report.queue, report.accused):
+    if not Reviewers(settings, actor.time).of(report.queue, report.accused):
         raise Refusal(Code.FORBIDDEN, "seq", Reason.NO_REVIEWER)
     allowed = OPEN_REPORTS_MAX * (1 if report.stored.holder else SHARES_WITHOUT_PASSWORD)
     if index.counts[report.quota_key] >= allowed:
@@ -111,7 +116,7 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     settings = board.settings
     report = settings.reports.by_id.get(verdict.report)
     of_post = settings.reports.of_post(*report.post) if report else ()
-    visible = Reviewers(settings).visible_to(actor.user, of_post)
+    visible = Reviewers(settings, actor.time).visible_to(actor.user, of_post)
     if report is None or report not in visible:
         raise Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT)
     is_muted = settings.roles.is_muted(actor.user, report.queue, actor.time)

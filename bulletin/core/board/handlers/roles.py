@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping
 
 from bulletin.core.board.access.audit_log import audit_side_effects
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
-from bulletin.core.board.access.permissions import is_private, may_manage_webhooks, rank_of, role_of
+from bulletin.core.board.access.permissions import may_manage_webhooks, needs_role, rank_of, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
@@ -42,7 +42,7 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
             if settings.roles.role_in(channel, bot):
                 settings.set(ROLE, channel, bot, None)
                 revoke_unauthorized_links(settings, bot)
-    elif has_role and not had_role and is_private(settings, channel):
+    elif has_role and not had_role and needs_role(settings, user, channel):
         record_access(board, actor, settings.spaces.sharing_roster(channel), [user])
     if settings.spaces.space_of(channel):
         revoke_unauthorized_links(settings, user)
@@ -132,7 +132,7 @@ def _lower_bots(settings: BoardSettings, channel: str, user: str, role: str | No
 
 
 def record_access(board: BoardState, actor: Actor, channels: list[str], users: Collection[str]) -> None:
-    """Record that users can read some private channels from now on, which is where their news begins."""
+    """Record that users can read some channels from now on, which is where their news begins."""
     for user in sorted(users):
         record_arrivals(board, actor, channels, user)
         if board.settings.bots.owner_of(user):

@@ -382,7 +382,7 @@ def _events(
         yield from _channel_events(
             board, channel, listeners, is_listed=channel in listed, is_brief=query.caches_people
         )
-    reviewers = Reviewers(board.settings)
+    reviewers = Reviewers(board.settings, time)
     notified = [
         sorted(reviewers.of(one.name, Accused.decode(one.detail)))
         for one in changes

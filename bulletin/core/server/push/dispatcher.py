@@ -101,7 +101,7 @@ class Dispatcher:
     def _is_recipient(self, user: str, occasion: Occasion) -> bool:
         board, time = self.board, self._time.read(self._context.clock())
         if occasion.post is None:
-            return not is_quiet(board.settings, user, time) and bool(reports_for(board.settings, user))
+            return not is_quiet(board.settings, user, time) and bool(reports_for(board.settings, user, time))
         return bool(recipients(board, occasion.post, occasion.replied_to, time, [user]))
 
     def _request(self, push: Push) -> PushRequest:

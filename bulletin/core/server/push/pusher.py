@@ -170,7 +170,7 @@ class Pusher:
 
     def _push_reports(self, now: Instant) -> None:
         settings = self.dispatcher.board.settings
-        reviewers = Reviewers(settings)
+        reviewers = Reviewers(settings, self._time.read(now))
         users = {
             user
             for report in filter(None, map(settings.reports.by_id.get, self._reports))

@@ -209,7 +209,7 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
     if stored is None or not stored.stream:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     reports = board.settings.reports.open_and_kept(*stored.post)
-    is_reviewer = bool(Reviewers(board.settings).visible_to(request.user, reports))
+    is_reviewer = bool(Reviewers(board.settings, request.time).visible_to(request.user, reports))
     if stored.is_held and not is_reviewer:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     kind = StreamKind.CHANNEL if board.has_channel(stored.stream) else StreamKind.INBOX
@@ -448,11 +448,13 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         if request.token in shown[TOKEN]:
             shown[TOKEN][request.token]["renew_at"] = settings.logins.renewal_due_at(request.token)
     if request.user == user != "":
-        shown |= _settings_for_login(board, user, readable)
+        shown |= _settings_for_login(board, user, readable, request.time)
     return SettingsShown(without_others(shown, user) if is_guest else shown)
 
 
-def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHead]) -> dict[str, Any]:
+def _settings_for_login(
+    board: StateMachine, user: str, readable: list[StreamHead], time: float
+) -> dict[str, Any]:
     """Return those of a user's settings that only their own token gets."""
     settings, streams = board.settings, board.streams.by_name
     shown = own_sso_settings(settings, user)
@@ -466,8 +468,8 @@ def _settings_for_login(board: StateMachine, user: str, readable: list[StreamHea
         shown["fios_moderados"] = moderated
     if anonymous := settings.anonymous.posts_of([user]):
         shown["minhas_anonimas"] = sorted(post_key(*post) for post in anonymous)
-    shown["denuncias"] = len(reports_for(settings, user))
-    if kept := kept_reports_for(settings, user):
+    shown["denuncias"] = len(reports_for(settings, user, time))
+    if kept := kept_reports_for(settings, user, time):
         shown["provas"] = len(kept)
     if settings.get_all(SAVED, user) or settings.get_all(SCHEDULED, user):
         shown["depois"] = True  # Otherwise a client needn't ask for them.

@@ -37,10 +37,11 @@ def _check_report(board: StateMachine, request: Request, query: CheckReport) -> 
         board,
         query.channel,
         query.author,
+        request.time,
         by_webhook=query.by_webhook,
         to_administrators=query.to_administrators,
     )
-    names = sorted(Reviewers(board.settings).of(queue, accused))
+    names = sorted(Reviewers(board.settings, request.time).of(queue, accused))
     return ReportAudience(bool(queue), tuple(names[:NAMED_REVIEWERS_MAX]), len(names) > NAMED_REVIEWERS_MAX)
 
 
@@ -50,11 +51,13 @@ def _list_reports(board: StateMachine, request: Request, query: ListReports) -> 
     if not request.user:
         raise forbidden(request)
     find = kept_reports_for if isinstance(query, ListKeptReports) else reports_for
-    visible: list[OpenReport | KeptReport] = sorted(find(board.settings, request.user), key=attrgetter("id"))
+    visible: list[OpenReport | KeptReport] = sorted(
+        find(board.settings, request.user, request.time), key=attrgetter("id")
+    )
     cases = {_version(report): report.id for report in reversed(visible)}
     remaining = [report for report in visible if report.id > query.after]
     page, more = take_within_size(remaining, attrgetter("size"), REPORT_PAGE_BYTES_MAX)
-    reviewers = Reviewers(board.settings)
+    reviewers = Reviewers(board.settings, request.time)
     return ReportList(tuple(_describe(board, reviewers, each, cases[_version(each)]) for each in page), more)
 
 

@@ -6,6 +6,7 @@ from typing import Final
 from unicodedata import combining, normalize
 
 from bulletin.core.board.access import contact
+from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import channel_usage
@@ -144,6 +145,7 @@ def _list_members(board: StateMachine, request: Request, query: ListSpaceMembers
     roles = settings.roles.roles_in(space)
     users = _alphabetical(settings, roles)
     barred = () if own_role == MEMBER else nsmallest(CHANNEL_MEMBERS_MAX, settings.get_all(BARRED, space))
+    seen = Sight(settings, request.user).among(barred)  # Staff can bar any name that they guess.
 
     def having(role: str) -> tuple[str, ...]:
         return tuple(user for user in users if roles[user] == role)
@@ -154,7 +156,7 @@ def _list_members(board: StateMachine, request: Request, query: ListSpaceMembers
         having(MEMBER),
         tuple(filter(settings.bots.owner_of, users)),
         _alphabetical(settings, barred),
-        {user: name for user in (*users, *barred) if (name := settings.get(DISPLAY_NAME, user))},
+        {user: name for user in (*users, *seen) if (name := settings.get(DISPLAY_NAME, user))},
     )
 
 

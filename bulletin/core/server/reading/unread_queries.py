@@ -217,7 +217,7 @@ def _unread_channels(
 
 
 def _positions(board: StateMachine, user: str) -> dict[str, Position]:
-    """Return a user's stored read positions, raised to where their access to each private channel began."""
+    """Return a user's stored read positions, raised to where their access to each channel began."""
     settings = board.settings
     generations, stored = settings.get_all(READ_GENERATION, user), settings.get_all(READ_POSITION, user)
     positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}

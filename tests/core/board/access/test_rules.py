@@ -166,7 +166,9 @@ class ReviewerTests(AccessCase):
             (FORUM, "um", True, ("", Accused(PUPIL))),
             (FORUM, "dois", False, ("", Accused(possible_creators=(TEACHER, PUPIL)))),
         ):
-            routed = route_report(self.board, stream, author, by_webhook=by_webhook, to_administrators=False)
+            routed = route_report(
+                self.board, stream, author, 0.0, by_webhook=by_webhook, to_administrators=False
+            )
             self.assertEqual(routed, expected, author)
 
     def test_neglected_reports_are_counted_by_their_current_queue(self):

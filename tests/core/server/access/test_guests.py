@@ -251,6 +251,53 @@ class EndTests(GuestCase):
         self.assertEqual([text for text in ("hidden", "before", "after", "again") if text in pushed], mailed)
 
 
+class UnreadTests(GuestCase):
+    def setUp(self):
+        super().setUp()
+        self.sign_up("eva", JOIN_KEY)
+
+    def unread(self):
+        return {
+            each["name"]: each.get("count", 0)
+            for each in self.do("eva", "unread", final=True)["conversations"]
+        }
+
+    def test_news_of_a_public_channel_begin_with_the_guests_role(self):
+        self.do("bia", "publish", channel="project", message="@all old")
+        self.do("bia", "set", setting="papel", channel="project", which="eva", value="membro")
+        self.do("bia", "publish", channel="project", message="new")
+        self.assertEqual(self.unread()["project"], 1)
+
+    def test_guest_marks_everything_as_read(self):
+        seq = self.do("ana", "publish", channel="course", message="new")["seq"]
+        self.do("eva", "mark_read", positions=f"- 0 {seq} course")
+        self.assertFalse(any(self.unread().values()))
+
+
+class StaffTests(GuestCase):
+    def test_reports_pass_to_the_administrators_when_the_last_moderators_access_ends(self):
+        self.invite_guest("eva", "project", guest_until=self.in_days(1))
+        self.do("bia", "set", setting="papel", channel="project", which="eva", value="dono")
+        self.do("bia", "set", setting="papel", channel="project", which="bia", value=None)
+        seq = self.do("bia", "publish", channel="project", message="rude")["seq"]
+        self.do("ana", "report", channel="project", seq=seq)
+        self.assertEqual(self.do("root", "reports")["reports"], [])
+        self.skip_days(1.1)
+        self.assertEqual(
+            self.do("ana", "check_report", channel="project", author="bia")["revisores"], ["root"]
+        )
+        [report] = self.do("root", "reports")["reports"]
+        self.do("root", "close_report", report=report["id"])
+
+    def test_barring_a_name_reveals_no_display_name(self):
+        self.sign_up("eva", JOIN_KEY)
+        self.do("ana", "set_roles", space="course", owners=["eva"])
+        self.do("bia", "set", setting="apelido", value="Beatriz")
+        self.do("eva", "set_roles", space="course", remove=["bia"])
+        self.assertIn("Beatriz", str(self.do("ana", "space_members", space="course")))
+        self.assertNotIn("Beatriz", str(self.do("eva", "space_members", space="course")))
+
+
 class LaterTests(GuestCase):
     def setUp(self):
         self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)
