@@ -273,7 +273,7 @@ TABLE = (
         {"thread": 1, "seq": 1} | HERE,
         {state: callers & ACCOUNTS for state, callers in READ.items()},
     ),
-    Row("mark_read", {"positions": "- 0 1 geral"}, allow(ACCOUNTS)),
+    Row("mark_read", {"positions": "- 0 1 outro"}, allow(ACCOUNTS)),  # The own settings repeat any name.
     Row("poll", {"question": "Quando?", "options": ["hoje", "nunca"]} | HERE, POST),
     Row("vote", {"seq": 2, "options": [1]} | HERE, WRITE),
     Row(
