@@ -12,7 +12,8 @@ export function withChannelEvent(settings, changed, { user, listsAll }) {
   if (!roles) return { ...settings, ...changed };
   const kept = Object.entries(settings.papel ?? {})
     .filter(([name, role]) => total && role === 'membro' && (listsAll || name === user));
-  return { ...settings, ...changed, total_membros: total, papel: { ...Object.fromEntries(kept), ...roles } };
+  return { ...settings, ...changed, total_membros: total, total_visitantes: changed.total_visitantes,
+    papel: { ...Object.fromEntries(kept), ...roles } };
 }
 
 /** @param {ChannelSettings} settings Returns the owners and moderators, sorted. Some may be bots. */

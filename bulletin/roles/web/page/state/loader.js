@@ -14,6 +14,7 @@ import { Follower } from './follower.js';
 import { knownBoard, setKnownBoard, setLargeBoard, wasLargeBoard } from './known-users.js';
 import { openingReads } from './opening-reads.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
+import { reloadWhenSightChanges } from './sight.js';
 import { fetchUnread } from './unread/requests.js';
 
 const FIRST_CURSOR_WAIT_MS = 1000;
@@ -76,6 +77,7 @@ export class Loader {
       return lookup.loadNamedIn(reply);
     });
     store.onChange((change) => this.#follow(change));
+    reloadWhenSightChanges(store, this.reloadSoon);
     onEtcdFull(() => this.#loadLocally());
   }
 

@@ -3,6 +3,7 @@
 
 import { Unavailable, ignoreRefusal, insist, write } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
+import { fold } from '../basics/text.js';
 import { SMALL_BOARD_PEOPLE } from './directory.js';
 
 /** @typedef {import('./store.js').Store} Store */
@@ -43,14 +44,31 @@ export async function loadNearPeople(store, introduced = []) {
 }
 
 /**
+ * A guest may only search among the people in sight, so their lists hold just whole names.
+ * @param {Store} store
+ * @param {string} entry
+ */
+async function findEntry(store, entry) {
+  const { people } = await findPeople(store, { matching: entry, limit: SMALL_BOARD_PEOPLE });
+  const exact = people.filter(({ name }) => name === entry);
+  const named = people.filter(({ name, display_name: shown = '' }) => [name, shown].map(fold).includes(fold(entry)));
+  return { entry, users: (exact.length ? exact : named).map(({ name }) => name) };
+}
+
+/**
  * Has the servers read a list of people to add. If they can't, a single cached user name still counts.
  * @param {Store} store
  * @param {string} text
  * @param {string[]} [nameColumns] The answer to an earlier reply's `name_columns`.
  * @returns {Promise<Omit<Replies.ClassListRead, 'people'>>}
  */
-export async function readClassList({ user, directory }, text, nameColumns) {
+export async function readClassList(store, text, nameColumns) {
+  const { user, directory } = store;
   try {
+    if (store.settings.visitante) {
+      const entries = text.split(/[,;\n]/).map((entry) => entry.trim()).filter(Boolean);
+      return { entries: await Promise.all(entries.map((entry) => findEntry(store, entry))) };
+    }
     return await directory.fill(() => write('read_class_list', { user, text, adding: true, name_columns: nameColumns }));
   } catch (error) {
     const entry = text.trim();

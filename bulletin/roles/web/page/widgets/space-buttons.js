@@ -71,7 +71,8 @@ export function spaceSection(board) {
     about.hidden = !space;
     about.textContent = say('about', { name: board.spaceTitle(space) });
     about.onclick = () => openSpace(space);
-    move.hidden = !owns || board.isRestricted || !isPrivate || !board.spaces.size || space === channel;
+    move.hidden = !owns || board.isRestricted || board.settings.visitante || !isPrivate || !board.spaces.size ||
+      space === channel;
     move.textContent = say(space ? 'moveOut' : 'moveIn');
     move.onclick = () => dialogs.askToMove(channel);
     section.hidden = about.hidden && move.hidden;

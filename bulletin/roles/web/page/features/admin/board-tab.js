@@ -6,6 +6,7 @@ import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { boardNameField, channelPolicyChoice, labelled, policyChoice } from '../entry/fields.js';
 import { say as sayEntry } from '../entry/sentences.js';
+import { say as sayOfGuests } from '../guests/sentences.js';
 import { contactSection } from './contact-section.js';
 import { purposeRows } from '../purpose/settings.js';
 import { ownerlessChannels } from './ownerless.js';
@@ -34,7 +35,10 @@ export function boardTab(admin) {
   const consequence = () => {
     const policy = chosenPolicy();
     if (policy === stored.policy) return '';
-    if (stored.policy === 'convite') return say('becomesReadable');
+    if (stored.policy === 'convite') {
+      const hasGuests = [...admin.account.board.profiles.values()].some(({ guest }) => guest);
+      return say('becomesReadable') + (hasGuests ? ` ${sayOfGuests('policyOpens')}` : '');
+    }
     if (policy === 'aberto' || !withoutPassword) return '';
     return say(policy === 'convite' ? 'needInvitation' : 'needPassword', { count: withoutPassword });
   };

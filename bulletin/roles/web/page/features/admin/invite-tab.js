@@ -6,21 +6,24 @@ import { writeOnce } from '../../api/write-once.js';
 import { arrange, element } from '../../basics/dom.js';
 import { publicUrl } from '../../basics/page-url.js';
 import { displayName } from '../../model/names/directory.js';
+import { admitsGuests } from '../../model/names/guests.js';
 import { hasTeachers } from '../../model/names/teachers.js';
 import { question } from '../../widgets/question.js';
+import { guestSection } from '../guests/invite.js';
+import { describeLink, spaceLinkTerms } from '../guests/terms.js';
 import { say } from './sentences.js';
-import { createLink, shareBox } from './share.js';
+import { createLink, shareBox, validityChoice } from './share.js';
 import { time } from './times.js';
-
-const VALID_DAYS = { validDay: 1, validWeek: 7, validMonth: 30 };
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
  * @returns {import('./dialog.js').View}
  */
 export function inviteTab(admin) {
-  const others = admin.account.policy === 'convite' ? invitations(admin) : boardAddress(admin);
-  const teachers = invitations(admin, {}, true);
+  const { board } = admin.account;
+  const others = admin.account.policy === 'convite' ? invitations(admin, board) : boardAddress(admin);
+  const teachers = invitations(admin, board, {}, true);
+  if (admitsGuests(board)) others.content.lastElementChild.before(...guestSection(admin)); // above the active ones
   const titles = [element('h3', {}, say('teachers')), element('h3', {}, say('otherPeople'))];
   const teacherParts = [titles[0], ...teachers.content.children, titles[1]];
   const showTeachers = () => titles[0].parentNode || others.content.prepend(...teacherParts);
@@ -49,15 +52,16 @@ function boardAddress(admin) {
 /**
  * Creates, lists and revokes the board's invitations, or a space's join links.
  * @param {Pick<import('./dialog.js').AdminDialog, 'user' | 'attempt'>} dialog
+ * @param {import('../../state/store.js').Store} board
  * @param {{space?: string}} scope
  * @param {boolean} teacher Whether these are the invitations for teachers.
  */
-export function invitations(dialog, scope = {}, teacher = false) {
+export function invitations(dialog, board, scope = {}, teacher = false) {
   const kind = scope.space ? 'join' : 'invite';
   let shownId = '';
   const box = element('div');
-  const days = element('select', { 'aria-label': say('validity') },
-    ...Object.entries(VALID_DAYS).map(([label, value]) => element('option', { value, selected: value === 7 }, say(/** @type {keyof VALID_DAYS} */ (label)))));
+  const opens = element('span', { className: 'link-opens' });
+  const days = validityChoice();
   const create = element('button', { type: 'button', id: teacher ? 'invite-teacher' : 'create-invitation' },
     say(teacher ? 'inviteTeacher' : 'createInvitation'));
   const label = teacher ? 'teacherLink' : 'invitationLink';
@@ -75,7 +79,7 @@ export function invitations(dialog, scope = {}, teacher = false) {
   const active = element('section', { hidden: true }, element('h3', {}, say('activeInvitations')), list);
 
   /** @param {Replies.Link} invitation */
-  const createRow = ({ id, creator, expires, usos: uses = 0 }) => {
+  const createRow = ({ id, creator, expires, usos: uses = 0, guests, creates_accounts: createsAccounts }) => {
     const send = () => dialog.attempt(async () => {
       await writeOnce('revoke_link', { user: dialog.user, link: id, ...scope });
       if (id === shownId) box.replaceChildren();
@@ -88,6 +92,8 @@ export function invitations(dialog, scope = {}, teacher = false) {
     const until = element('span', { id: `invitation-${id}` }, say('validUntil', { time: time(expires) }));
     return element('li', {},
       element('div', {}, until, element('small', { className: 'muted' }, say('createdBy', { name: creator ? displayName(creator) : say('operator') })),
+        teacher || (scope.space && !createsAccounts) ? ''
+          : element('small', { className: 'muted' }, describeLink(board, guests, Boolean(scope.space))),
         scope.space ? element('small', { className: 'muted' }, say('uses', { count: uses })) : ''),
       element('button', { type: 'button', className: 'outlined danger', 'aria-describedby': until.id, onclick }, say('revoke')));
   };
@@ -95,12 +101,15 @@ export function invitations(dialog, scope = {}, teacher = false) {
   return {
     share,
     hasLinks: () => !active.hidden,
-    content: element('div', {}, element('p', {}, say(teacher ? 'inviteTeacherHelp' : 'inviteHelp')),
+    content: element('div', {}, element('p', {}, say(teacher ? 'inviteTeacherHelp' : 'inviteHelp'), ' ', opens),
       element('div', { className: 'controls' }, days, create), box, active),
     async load() {
-      const { links } = await read('links', scope);
+      const [{ links }, terms] = await Promise.all([read('links', scope), scope.space ? spaceLinkTerms(board) : undefined]);
+      const { politica: policy, administrador: administers, convida: mayInvite } = board.settings;
+      const createsAccounts = policy !== 'convite' || administers || mayInvite;
+      opens.textContent = createsAccounts && !teacher ? describeLink(board, terms, true) : '';
       const rows = links.filter((link) => link.kind === kind && Boolean(link.teacher) === teacher)
-        .sort((a, b) => b.expires - a.expires).map((link) => ({ key: `${link.id} ${link.usos}`, ...link }));
+        .sort((a, b) => b.expires - a.expires).map((link) => ({ key: JSON.stringify([link.id, link.usos, link.guests]), ...link }));
       arrange(list, rows, createRow, undefined);
       active.hidden = !rows.length;
     },

@@ -4,9 +4,12 @@
 import { element } from '../../basics/dom.js';
 import { isPermanent } from '../../model/mute-durations.js';
 import { readable } from '../../model/names/readable.js';
+import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
 import { fullProfile } from '../../state/directory.js';
 import { findPeople } from '../../state/people-requests.js';
+import { hasEnded, lastDay } from '../guests/dates.js';
+import { say as sayOfGuests } from '../guests/sentences.js';
 import { say } from './sentences.js';
 import { time } from './times.js';
 
@@ -38,7 +41,10 @@ export const muteLabel = ({ muted_until: until = 0 }) =>
 export function badges(person) {
   const badge = (/** @type {string} */ text, tone = '') => element('span', { className: `badge ${tone}` }, text);
   if (person.removed) return [badge(say('removed'), 'danger')];
+  const until = person.guest_until ?? 0;
+  const guest = until ? sayOfGuests('badgeUntil', { date: lastDay(until) }) : sayOfNames('guest');
   return [
+    hasEnded(until) ? badge(sayOfGuests('badgeEnded'), 'danger') : person.guest && badge(guest),
     person.administrator && badge(say('administrator'), 'accent'),
     !person.administrator && isTeacher(person) && badge(say('teacher'), 'warning'),
     person.owner && badge(say('botOf', { name: readable(person.owner) })),

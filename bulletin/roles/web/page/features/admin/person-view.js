@@ -12,6 +12,7 @@ import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { question } from '../../widgets/question.js';
 import { askForDisplayName } from '../account/profile.js';
 import { classesRow } from '../classes/person.js';
+import { guestRows } from '../guests/person.js';
 import { badges, isMuted, muteLabel, shownName } from './people.js';
 import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from './recent-posts.js';
 import { askForRemoval } from './removal.js';
@@ -73,6 +74,8 @@ export function personView(admin, person, back) {
     admin.show(view);
     classes.button.focus();
   });
+
+  const guest = guestRows(admin, () => person);
 
   const resetLink = element('div', { className: 'wide' });
   const reset = actionRow('reset-link', say('password'), () => admin.attempt(async () => {
@@ -150,6 +153,7 @@ export function personView(admin, person, back) {
     paintAvatar(face, name);
     heading.textContent = shownName(person);
     labels.replaceChildren(...badges(person));
+    guest.show();
     duration.hidden = deletion.label.hidden = isMuted(person);
     posts.update({
       label: sayCommon('delete'),
@@ -172,13 +176,13 @@ export function personView(admin, person, back) {
       label: say(person.may_invite ? words.revoke : words.grant),
       explanation: say(!hasPassword ? 'passwordFirst' : person.may_invite ? words.on : words.off),
       disabled: !hasPassword,
-      hidden: !person.may_invite && (removed || administrator || Boolean(person.owner)),
+      hidden: !person.may_invite && (removed || administrator || Boolean(person.owner || person.guest)),
     });
     role.update({
       label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),
       explanation: say(hasPassword ? 'administratorHelp' : 'administratorNeedsPassword'),
       disabled: !hasPassword,
-      hidden: removed || Boolean(person.owner),
+      hidden: removed || Boolean(person.owner || person.guest),
     });
     removal.update({ label: say(removed ? 'restore' : 'remove'), explanation: say(removed ? 'restoreHelp' : 'removeHelp'), hidden: isMe });
     identity.update({
@@ -202,7 +206,7 @@ export function personView(admin, person, back) {
       element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back },
         icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
-      element('ul', { className: 'action-rows' }, classes.row,
+      element('ul', { className: 'action-rows' }, classes.row, ...guest.rows,
         ...[reset, mute, posts, exemption, rename, inviting, role, removal, identity].map(({ row }) => row)),
     ),
     async load() {

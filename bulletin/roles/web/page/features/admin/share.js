@@ -9,6 +9,7 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { ignoreFailure } from '../../state/people-requests.js';
 import { say } from './sentences.js';
 
+const VALID_DAYS = { validDay: 1, validWeek: 7, validMonth: 30 };
 const KEY_BYTES = 16;
 const COPIED_MS = 2000;
 
@@ -19,16 +20,22 @@ const daysBehind = new Map();
  * Creates a link. The board stores only its key's hash, so the URL can't be shown again later.
  * @param {{user: string}} author
  * @param {{kind: 'invite' | 'reset' | 'join', which?: string, days?: number, space?: string,
- *   replace?: boolean, like?: string, teacher?: boolean}} fields
- * @returns {Promise<{id: string, url: string}>}
+ *   replace?: boolean, like?: string, teacher?: boolean, guest?: boolean, channels?: string[],
+ *   guest_until?: number}} fields
+ * @returns {Promise<{id: string, url: string, guests?: Replies.GuestTerms}>}
  */
 export async function createLink(author, fields) {
-  const { link: id, days_behind: days, key } =
+  const { link: id, days_behind: days, key, guests } =
     await writeOnce('create_link', { user: author.user, ...fields }, random(KEY_BYTES));
   const url = `${publicUrl()}#${fields.kind}=${key}`;
   if (days) daysBehind.set(url, days);
-  return { id, url };
+  return { id, url, guests };
 }
+
+/** Returns the menu of how many days a link works. */
+export const validityChoice = () => element('select', { 'aria-label': say('validity') },
+  ...Object.entries(VALID_DAYS).map(([label, value]) =>
+    element('option', { value, selected: value === 7 }, say(/** @type {keyof VALID_DAYS} */ (label)))));
 
 /**
  * Shows a QR code as large as the window, for a projector. Any click closes it.

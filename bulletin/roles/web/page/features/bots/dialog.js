@@ -73,10 +73,11 @@ export class BotsDialog {
   }
 
   async #load() {
-    const { administrador: administers, robos_reservados: isReserved } = (await read('settings')).settings;
+    const { administrador: administers, robos_reservados: isReserved, visitante: isGuest } =
+      (await read('settings')).settings;
     const bots = await readBots();
-    const mayAdd = administers || !isReserved;
-    this.#note.textContent = mayAdd ? '' : say('isReserved');
+    const mayAdd = administers || !(isReserved || isGuest);
+    this.#note.textContent = mayAdd || isGuest ? '' : say('isReserved');
     this.#form.hidden = !mayAdd;
     this.#reserve.hidden = !administers;
     this.#reserved.checked = isReserved;

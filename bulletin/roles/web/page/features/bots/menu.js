@@ -20,7 +20,7 @@ export function offerBots(board) {
   const entry = element('button', { type: 'button', id: 'open-bots', onclick }, say('bots'));
   addToMenu('profile', entry);
   showIfUsable(entry, board, async () => {
-    const mayAdd = board.settings.administrador || !board.settings.robos_reservados;
+    const mayAdd = board.settings.administrador || !(board.settings.robos_reservados || board.settings.visitante);
     // An owner must still be able to revoke a bot that predates the restriction.
     return board.proven && (mayAdd || (await read('bots')).bots.length);
   });

@@ -9,9 +9,9 @@ import { say } from './sentences.js';
 import { Webhooks } from './webhooks.js';
 
 /** @param {ChannelSettings} settings */
-function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts, vistos_desde: receipts }) {
+function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts, vistos_desde: receipts, total_visitantes: guests }) {
   return [
-    say(privado ? 'private' : 'public'),
+    say(privado ? 'private' : guests ? 'publicWithGuests' : 'public'),
     ...(privado && !Object.values(roles).includes('dono') ? [say('noOwner')] : []),
     ...(arquivado ? [say('archived')] : anuncios ? [say('announcements')] : fios ? [say('threads')] : []),
     ...(receipts ? [say('readReceipts')] : []),

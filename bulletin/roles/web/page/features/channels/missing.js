@@ -10,6 +10,7 @@ import { ERASED_CONVERSATION } from '../../model/names/erased.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfGroups } from '../groups/sentences.js';
 import { createChannel } from './new-channel.js';
+import { say as sayOfChannels } from './sentences.js';
 
 /** @type {string | undefined} */
 let shown;
@@ -44,6 +45,12 @@ export async function showMissing(name, board, created) {
   shown = name;
   if (name?.[0] === '@') loadNames([name.slice(1)]); // the miss may have expired
   if (channel && !isGroup && !board.isLoaded) return; // the offline copy lacks a channel that was just joined
+  if (board.settings.visitante && !isGroup && name?.[0] !== '@') { // a guest isn't told which channels exist
+    heading.textContent = sayOfChannels(name ? 'notForGuest' : 'guestWithoutChannels');
+    help.textContent = '';
+    button.hidden = true;
+    return;
+  }
   let isClosed = board.secret.has(channel);
   /** @type {'privateChannel' | 'inTrash'} */
   let closed = 'privateChannel';

@@ -10,9 +10,11 @@ import { fold } from '../../basics/text.js';
 import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
+import { admitsGuests } from '../../model/names/guests.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
 import { ignoreFailure } from '../../state/people-requests.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
@@ -67,11 +69,15 @@ export class Roster {
     this.deletion = deletionOffer(`${prefix}muted-delete`);
     this.deleted = element('p', { id: `${prefix}muted-deleted`, className: 'muted', role: 'status' });
     this.expand = element('button', { type: 'button', id: `${prefix}all-members`, className: 'plain older' });
+    this.addGuest = element('button', {
+      type: 'button', id: `${prefix}add-guest`, className: 'plain older', 'aria-haspopup': 'dialog',
+      onclick: async () => (await orOfferReload(import('../guests/add.js')))?.askToAddGuest(view),
+    }, sayOfNames('addGuest'));
     this.members = element('form', { id: `${prefix}members`, className: 'members' },
       element('h3'),
       element('div', { className: 'add' }, this.toAdd.element, element('button', {}, say('add'))),
       element('p', { className: 'error', role: 'alert' }),
-      this.#search, element('ul', { className: 'rows' }), this.expand, this.#note);
+      this.addGuest, this.#search, element('ul', { className: 'rows' }), this.expand, this.#note);
     this.muted = element('form', { id: `${prefix}muted` },
       element('h3', {}, say('muted')), element('ul', { className: 'rows' }),
       element('div', { className: 'add' },
@@ -132,10 +138,10 @@ export class Roster {
   #showMembers() {
     const { board, source: { settings } } = this.view;
     const roles = new Map(Object.entries(settings.papel ?? {}));
-    // In a public channel, people without a role are members too.
+    // In a public channel, people without a role are members too, unless they are guests.
     const isUnlisted = !settings.privado && !board.directory.isComplete;
     const others = settings.privado || isUnlisted ? []
-      : [board.user, ...board.others()].filter((user) => !roles.has(user));
+      : [board.user, ...board.others()].filter((user) => !roles.has(user) && !this.#isGuest(user));
     const count = (settings.total_membros ?? roles.size) + others.length;
     /** @type {string[]} */
     const words = fold(this.#search.value).split(/[\s,]+/).filter(Boolean);
@@ -151,6 +157,7 @@ export class Roster {
     this.members.firstChild.textContent =
       isUnlisted ? say('members') : sayOfChannels('memberCount', { count });
     this.members.querySelector('.add').hidden = !this.#mayEnrol || board.isRestricted;
+    this.addGuest.hidden = !this.#mayEnrol || Boolean(settings.privado) || !admitsGuests(board);
     this.#search.hidden = count <= FEW && !settings.espaco && !words.length;
     this.expand.hidden = this.#isExpanded || listed.length >= total;
     this.expand.textContent = say('allMembers', { number: total });
@@ -181,8 +188,9 @@ export class Roster {
     const { board, source } = this.view;
     const title = this.#titleOf(user);
     if (!role) return personRow(user, title);
-    // Teachers normally own their classes, so only another role needs naming.
-    const label = title && role === 'dono' ? title : [title, say(ROLES[role])].filter(Boolean).join(' · ');
+    // Teachers normally own their classes, and guests are ordinary members, so only another role needs naming.
+    const isImplied = role === (this.#isGuest(user) ? 'membro' : 'dono');
+    const label = title && isImplied ? title : [title, say(ROLES[role])].filter(Boolean).join(' · ');
     if (user === board.user) {
       return personRow(user, label, rowButton('leaveChannel', 'leaveChannel', user, () => this.#leave()));
     }
@@ -203,7 +211,11 @@ export class Roster {
   }
 
   /** @type {(user: string) => string} */
-  #titleOf = (user) => (isTeacher(this.view.board.profiles.get(user)) ? sayOfNames('teacher') : '');
+  #titleOf = (user) =>
+    (isTeacher(this.view.board.profiles.get(user)) ? sayOfNames('teacher') : this.#isGuest(user) ? sayOfNames('guest') : '');
+
+  /** @type {(user: string) => boolean} */
+  #isGuest = (user) => Boolean(this.view.board.profiles.get(user)?.guest);
 
   /**
    * A stray arrow key also changes a menu.
@@ -241,7 +253,7 @@ export class Roster {
     if (settings.espaco) return removeFromSpace(channel, user);
     const webhooks = webhookOffer(await fetchLostWebhooks(board, user, channel), user);
     const send = () => this.#set(channel, 'papel', user, null, webhooks.fields());
-    const losesOnlyRole = !settings.privado && !webhooks.details.length;
+    const losesOnlyRole = !settings.privado && !this.#isGuest(user) && !webhooks.details.length;
     if (losesOnlyRole) return attempt(this.members, this.view, send);
     const names = { name: displayName(user), channel: rosterTitle(board, channel) };
     const help = settings.silencio_oculto ? say('removalIdentifies') : '';

@@ -8,6 +8,8 @@ import { withMarkedNames } from '../../model/formatting/direction.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { withChannelEvent } from '../../model/channel-settings.js';
 import { PINS, placeKey } from '../../model/places.js';
+import { involvesGuest } from '../../model/names/guests.js';
+import { showGuests } from '../guests/header.js';
 import { Pins } from '../pins/pins.js';
 import { showSpaceButton } from '../../widgets/space-buttons.js';
 import { Settings } from './settings.js';
@@ -107,9 +109,9 @@ export class Topic {
       || Boolean(!this.settings.papel && this.board.settings.fios_moderados?.includes(this.channel));
   }
 
-  /** The explanation, if the contact rule makes the open conversation read-only. */
+  /** The explanation, if the contact rule or a guest's sight makes the open conversation read-only. */
   get contactNotice() {
-    if (!this.board.restrictsContact) return undefined;
+    if (!this.board.restrictsContact && !involvesGuest(this.board, this.name)) return undefined;
     this.contactLoading ??= import('../composer/contact-notice.js').then(({ ContactNotice }) => {
       this.contact = new ContactNotice(this.board, this.changed, this.openWith);
       this.changed();
@@ -141,6 +143,7 @@ export class Topic {
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
     showSpaceButton(this.board, this.channel);
+    showGuests(this.settings);
     find('settings-open').hidden = !roles || this.#isGroup;
     if (roles) this.board.setDetails(this.channel, this.settings);
     const copied = this.board.isOffline && !roles && this.board.details.get(this.channel);

@@ -1,12 +1,13 @@
 // @ts-check
 // Asks the servers whether the contact rule allows the open conversation, and explains it if not.
-// Only boards that restrict private messages load this.
+// Only a board that restricts private messages, or a conversation with a guest, loads this.
 
 import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { spread } from '../../basics/spread.js';
 import { loadNames } from '../../model/names/directory.js';
+import { involvesGuest } from '../../model/names/guests.js';
 import { question } from '../../widgets/question.js';
 import { rosterTitle } from '../../widgets/space-buttons.js';
 import { frozenGroupNotice } from './frozen-group.js';
@@ -15,6 +16,7 @@ const say = sentenceTable({
   classmates: 'On this board, pupils write privately only to teachers and classmates.',
   teachers: 'On this board, pupils write privately only to teachers.',
   channel: 'This channel is read-only until a teacher is in it and has approved it.',
+  guest: 'A guest exchanges private messages only with administrators and the people in their channels.',
   approve: 'Approve',
   approveTitle: 'Approve {name}?',
   approveHelp: 'Its members can then write to each other here, as long as a teacher is among them. ' +
@@ -57,7 +59,7 @@ export class ContactNotice {
 
   async #check() {
     const [name, request] = [this.#name, ++this.#requests];
-    if (!name || !this.board.restrictsContact) return;
+    if (!name || !(this.board.restrictsContact || involvesGuest(this.board, name))) return;
     const isCurrent = () => request === this.#requests;
     const place = name[0] === '#' ? { channel: name.slice(1) } : { with: name.slice(1) };
     const ask = () => read('check_contact', place);
@@ -76,7 +78,7 @@ export class ContactNotice {
       const content = frozenGroupNotice(this.board, name.slice(1), this.openWith);
       return element('span', { id: 'contact-notice' }, ...content);
     }
-    const rule = this.#rule === 'colegas' ? 'classmates' : 'teachers';
+    const rule = !this.board.restrictsContact ? 'guest' : this.#rule === 'colegas' ? 'classmates' : 'teachers';
     const sentence = say(name[0] === '@' ? rule : 'channel');
     const onclick = () => this.#askToApprove(name.slice(1));
     const approve = element('button', { type: 'button', id: 'approve', onclick }, say('approve'));

@@ -62,7 +62,8 @@ export async function identify(known, refused, arrived) {
   const user = await {
     setup: async () => (await import('./setup.js')).setUp(link, valid, known ?? ''),
     reset: () => screens.resetPassword(link, valid.which, known, valid.mailed),
-    invite: () => login(refused, link.key),
+    invite: async () => login(refused, link.key,
+      valid.guests && { greeting: (await import('../guests/terms.js')).greetGuest(valid.guests) }),
   }[link.kind]();
   return { user, isChecked: true, isReset: link.kind === 'reset' };
 }

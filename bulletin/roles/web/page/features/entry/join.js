@@ -17,6 +17,7 @@ const say = sentenceTable({
   help: 'You are logged in as {user}.',
   needsPassword: 'Members need a password. Next, enter or choose one for {user}.',
   anybody: 'You are invited to {space}. Log in, or choose a name and a password if you are new here.',
+  asGuest: 'A newcomer joins as a guest, and can read only this space.',
   onlyAccounts: 'You are invited to {space}. Log in with your account to join.',
   noAccount: 'The name or the password is wrong. This link creates no accounts: if you are new here, '
     + 'ask an administrator for an invitation.',
@@ -33,7 +34,7 @@ const submit = async () => {};
  * @param {string | undefined} known Who used the board in this browser before.
  * @param {string} refused A known user whom the board has just refused, or ''.
  */
-export async function joinSpace(key, { which, title, creates_accounts: createsAccounts }, known, refused) {
+export async function joinSpace(key, { which, title, creates_accounts: createsAccounts, guests }, known, refused) {
   const space = readable(title ?? which);
   let user = known ?? '';
   const account = user ? await answerOrNull('settings', { user, mine: true }) : null;
@@ -53,7 +54,8 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
     const decline = { type: 'button', id: 'decline-join', className: 'plain', onclick: declineLink };
     find('login-form')?.append(element('button', decline, say('decline')));
     const ssoGreeting = say('onlyAccounts', { space });
-    user = await login('', key, createsAccounts ? { ssoGreeting, greeting: say('anybody', { space }) }
+    const greeting = say('anybody', { space }) + (guests ? ` ${say('asGuest')}` : '');
+    user = await login('', key, createsAccounts ? { ssoGreeting, greeting }
       : { ssoGreeting, greeting: ssoGreeting, refusal: say('noAccount') });
   }
   await enterSpace(key, { which, title }, user);

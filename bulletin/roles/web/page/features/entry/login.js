@@ -170,7 +170,8 @@ export function login(again = '', invitation = '', texts = {}) {
             if (error.similar) ask(error.similar);
             else {
               busy(false);
-              if (error.code === 'nao_autorizado' && user === again && !chooses && !invitation) tell(sayEntry('loginEnded'));
+              if (error.reason === 'visita_encerrada') tell(error.message);
+              else if (error.code === 'nao_autorizado' && user === again && !chooses && !invitation) tell(sayEntry('loginEnded'));
               else tell(known ? explain(error, user) : greeting() && !chooses ? '' : say('needsPassword'));
               if (error.reason === 'nome_de_removido') field.focus();
               if (isTurnedAway(error)) find('login-invited').hidden = !secrets[1].parentElement.hidden;

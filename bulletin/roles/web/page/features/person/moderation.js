@@ -85,7 +85,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
     mayMute && isMuted && change('unmute', 'silenciado', () => null),
     mayAssign && !board.isRestricted && role !== 'moderador' && change('promote', 'papel', () => 'moderador'),
     mayAssign && role === 'moderador' && change('demote', 'papel', () => 'membro'),
-    !space && mayAssign && role && settings.privado && button('remove', remove),
+    !space && mayAssign && role && (settings.privado || person.guest) && button('remove', remove),
     space && role && (mayAssign || (moderates && role === 'membro'))
       && button('remove', () => removeFromSpace(space, name)),
     board.settings.administrador && button('manage', () => managePerson(person)),

@@ -7,12 +7,13 @@ import { element } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
+import { involvesGuest } from '../../model/names/guests.js';
 import { readable } from '../../model/names/readable.js';
 import { say } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { avatar } from '../../widgets/people/avatar.js';
-import { badge, teacherBadge } from '../../widgets/people/badge.js';
+import { badge, guestBadge, teacherBadge } from '../../widgets/people/badge.js';
 import { reason } from '../../widgets/question.js';
 import { personOptionsButtons } from '../privacy/menu.js';
 import { moderationButtons } from './moderation.js';
@@ -35,6 +36,7 @@ function roleOf(person, roles) {
   if (owner) return sayCommon('bot');
   if (administrator) return badge();
   if (isTeacher(person)) return teacherBadge();
+  if (person.guest) return guestBadge();
   const [, role] = Object.entries(CHANNEL_ROLES).find(([stored]) => roles[name] === stored) ?? [];
   return say(role ?? 'member');
 }
@@ -56,6 +58,10 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
   try {
     // The list leaves out a name that a webhook has taken since.
     const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];
+    if (!person && !isWebhook && board.settings.visitante) { // somebody out of the guest's sight
+      note.textContent = say('mayNotWrite');
+      return;
+    }
     if (person?.owner) await loadNames([person.owner]);
     facts.append(...fact(say('role'), person ? roleOf(person, settings.papel ?? {}) : sayCommon('bot')));
     if (person?.owner) facts.append(...fact(say('owner'), element('bdi', {}, displayName(person.owner))));
@@ -66,7 +72,8 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
       dialog.close();
       navigate(address(`@${user}`));
     };
-    const verdict = board.isRestricted && (await read('check_contact', { with: user }).catch(ignoreRefusal));
+    const verdict = (board.isRestricted || involvesGuest(board, `@${user}`)) &&
+      (await read('check_contact', { with: user }).catch(ignoreRefusal));
     dialog.append(verdict && !verdict.allowed
       ? element('p', { id: 'card-restricted', className: 'muted' }, say('mayNotWrite'))
       : element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));

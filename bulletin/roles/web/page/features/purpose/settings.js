@@ -4,9 +4,11 @@
 import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
+import { admitsGuests } from '../../model/names/guests.js';
 import { hasTeachers } from '../../model/names/teachers.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { changeContact } from '../admin/contact-section.js';
+import { say as sayOfGuests } from '../guests/sentences.js';
 import { purposeChoice } from './choice.js';
 import { say } from './sentences.js';
 import { teacherList } from './teacher-list.js';
@@ -38,8 +40,13 @@ async function askForPurpose(admin) {
   const [{ settings }, teachers] =
     await Promise.all([read('settings', { mine: true }), teacherList(admin.user)]);
   teachers.field.hidden = true;
-  const choice = purposeChoice(settings, (purpose) => (teachers.field.hidden = !hasTeachers(purpose)));
-  showForm(admin, [element('p', {}, say('purposeHelp')), ...choice.fields, teachers.field], async () => {
+  const linksCreateGuests = settings.finalidade === 'equipe' && admitsGuests(admin.account.board);
+  const opens = element('p', { className: 'caution', role: 'status', hidden: true }, sayOfGuests('purposeOpens'));
+  const choice = purposeChoice(settings, (purpose) => {
+    teachers.field.hidden = !hasTeachers(purpose);
+    opens.hidden = !linksCreateGuests || purpose === 'equipe';
+  });
+  showForm(admin, [element('p', {}, say('purposeHelp')), ...choice.fields, opens, teachers.field], async () => {
     const [purpose, accepted] = [choice.purpose(), choice.accepted()];
     if (hasTeachers(purpose)) await teachers.save(); // first, so that an unticked person never has the badge
     if (purpose !== settings.finalidade) await admin.set('finalidade', purpose);

@@ -129,7 +129,10 @@ export class Sidebar {
   show() {
     const { board } = this;
     const filter = find('filter').value.trim();
-    patch(find('new-channel'), { hidden: Boolean(board.isRestricted) });
+    patch(find('new-channel'), { hidden: Boolean(board.isRestricted || board.settings.visitante) });
+    if (board.settings.visitante || find('guest-note')) {
+      import('../guests/own-note.js').then((module) => module.showGuestNote(board.settings), console.warn);
+    }
     patch(find('leave'), { textContent: say(this.account.proven ? 'logOutHere' : 'leave') });
     const { sign, text } = parseFilter(filter);
     this.peopleSearch.update(filter && sign !== '#' ? text : null);

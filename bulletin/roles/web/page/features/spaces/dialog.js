@@ -197,7 +197,7 @@ export class SpaceDialog extends TabbedDialog {
   }
 
   #linksTab() {
-    const view = invitations(this, { space: this.channel });
+    const view = invitations(this, this.host.board, { space: this.channel });
     const caution = element('p', { className: 'caution' });
     const [help, controls] = view.content.children;
     view.content.prepend(caution);

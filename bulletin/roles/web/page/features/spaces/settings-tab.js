@@ -59,7 +59,7 @@ export function settingsTab(view) {
     name.update({ label: say('rename'), explanation: view.title(), disabled: isReadOnly });
     channels.update({
       label: sayCommon('newChannel'), explanation: say('channelsHelp', { titles }), disabled: isArchived,
-      hidden: board.isRestricted,
+      hidden: board.isRestricted || Boolean(board.settings.visitante),
     });
     const needsTeacher = isArchived && board.isRestricted;
     term.update({

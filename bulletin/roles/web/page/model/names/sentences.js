@@ -5,6 +5,9 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 export const say = sentenceTable({
   administrator: 'Administrator',
   teacher: 'Teacher',
+  guest: 'Guest',
+  guests: ['{number} guest', '{number} guests'],
+  addGuest: 'Add a guest',
   moderator: 'Moderator',
   from: '{name}',
   fromAdministrator: 'Administrator {name}',

@@ -54,6 +54,9 @@ export function spaceSentenceTable(table, forClasses, forTeams = {}) {
 /** @param {Replies.Profile} [person] */
 export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);
 
+/** @param {Post} post Returns the profile of the person who wrote it here, under their own name. */
+export const authorOf = ({ src, user, bot, imported, anonymous }) =>
+  (bot || imported || anonymous ? undefined : board?.profiles.get(src ?? user));
+
 /** @param {Post} post */
-export const isByTeacher = ({ src, user, bot, imported, anonymous }) =>
-  !bot && !imported && !anonymous && isTeacher(board?.profiles.get(src ?? user));
+export const isByTeacher = (post) => isTeacher(authorOf(post));

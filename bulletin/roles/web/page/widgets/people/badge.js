@@ -1,8 +1,9 @@
 // @ts-check
-// The badges of administrators and teachers. They are made of drawings and colours, which no name can have.
+// The badges of administrators, teachers and guests. They are made of drawings and colours, which no name can have.
 
 import { element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
+import { isByGuest } from '../../model/names/guests.js';
 import { say } from '../../model/names/sentences.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 
@@ -13,6 +14,8 @@ export const badge = () => element('span', { className: 'admin-badge' }, icon(SH
 
 export const teacherBadge = () => element('span', { className: 'teacher-badge' }, icon(CAP), say('teacher'));
 
+export const guestBadge = () => element('span', { className: 'guest-badge' }, say('guest'));
+
 /**
  * Returns the one badge that follows the author's name, or nothing.
  * @param {Post | undefined} post
@@ -21,7 +24,8 @@ export const teacherBadge = () => element('span', { className: 'teacher-badge' }
 export function badgeOf(post, isByModerator = false) {
   if (post?.administrator) return [badge()];
   if (post && isByTeacher(post)) return [teacherBadge()];
-  return isByModerator ? [element('span', { className: 'moderator-mark muted' }, say('moderator'))] : [];
+  if (isByModerator) return [element('span', { className: 'moderator-mark muted' }, say('moderator'))];
+  return post && isByGuest(post) ? [guestBadge()] : [];
 }
 
 /** @type {(className: string, label: string, drawing: string) => HTMLElement[]} */

@@ -11,6 +11,7 @@ import { beginningWithFormulas, splitFormulas } from '../../model/formatting/for
 import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
 import { excerpt, formulasOf, withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
+import { isByGuest } from '../../model/names/guests.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { writtenAt } from '../../model/posts.js';
 import { fileAddress } from '../../state/file-address.js';
@@ -96,4 +97,4 @@ export function preview(post, { me, open, place, terms = [] }) {
  * @param {Post} post
  * @param {unknown[]} more
  */
-export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, isFolded(post), displayName(post.src ?? post.user), isByTeacher(post), ...more]);
+export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, isFolded(post), displayName(post.src ?? post.user), isByTeacher(post), isByGuest(post), ...more]);

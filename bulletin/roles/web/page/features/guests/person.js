@@ -1,0 +1,65 @@
+// @ts-check
+// The administrators' rows that make a person a guest or a member, and set a guest's end.
+
+import { element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { admitsGuests } from '../../model/names/guests.js';
+import { actionRow } from '../../widgets/action-row.js';
+import { fetchLostWebhooks } from '../../widgets/lost-webhooks.js';
+import { question } from '../../widgets/question.js';
+import { shownName } from '../admin/people.js';
+import { hasEnded, lastDay, lastDayField } from './dates.js';
+import { say } from './sentences.js';
+
+/**
+ * @param {import('../admin/dialog.js').AdminDialog} admin
+ * @param {() => Replies.Profile} current
+ */
+export function guestRows(admin, current) {
+  const { board } = admin.account;
+  /** @type {(setting: SettingName, value: number | true | null) => Promise<unknown>} */
+  const set = (setting, value) => admin.set(setting, value, current().name).then(() => admin.reload());
+
+  const membership = actionRow('membership', say('membership'), () => admin.attempt(async () => {
+    const person = current();
+    const [act, values] = [/** @type {const} */ (person.guest ? 'makeMember' : 'makeGuest'), { name: shownName(person) }];
+    const webhooks = person.guest ? [] : await fetchLostWebhooks(board, person.name);
+    const names = webhooks.map(({ name }) => name).join(', ');
+    question({
+      title: say(`${act}Question`, values),
+      help: say(`${act}Help`, values),
+      details: names ? [element('p', { className: 'caution' }, say('lostWebhooks', { names }))] : [],
+      button: say(act),
+      send: () => set('visitante', person.guest ? null : true),
+      focusesCancel: true,
+    });
+  }));
+
+  const end = actionRow('guest-end', say('end'), () => {
+    const { field, read } = lastDayField(current().guest_until);
+    question({
+      title: say('end'),
+      help: say('endHelp', { name: shownName(current()) }),
+      details: [element('label', {}, say('lastDay'), field)],
+      button: sayCommon('save'),
+      send: () => set('visitante_ate', read()),
+    });
+    field.focus();
+  });
+
+  const show = () => {
+    const { guest, guest_until: until = 0, removed, owner, administrator, may_invite: mayInvite } = current();
+    const isAccount = !removed && !owner;
+    membership.update({
+      label: say(guest ? 'makeMember' : 'makeGuest'),
+      explanation: say(guest ? 'isGuest' : 'isMember'),
+      hidden: !isAccount || !admitsGuests(board) || Boolean(administrator || mayInvite),
+    });
+    end.update({
+      label: say('changeEnd'),
+      explanation: say(!until ? 'noEnd' : hasEnded(until) ? 'hasEnded' : 'lastDayIs', { date: lastDay(until) }),
+      hidden: !isAccount || !(guest || until), // an end holds under every policy
+    });
+  };
+  return { rows: [membership.row, end.row], show };
+}

@@ -1,0 +1,142 @@
+"""A lab with 30 channels shares its board with a course and a visitor."""
+
+import time
+from datetime import date, timedelta
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import STORED
+from tests.browser.gestures import PASSWORD, click, fill, log_in
+from tests.browser.page_contents import wait_for_texts
+from tests.browser.school_case import SchoolCase
+
+LAPTOP, PHONE = (1280, 720), (360, 700)
+SECRET = "Salaries rise in May"
+SET_VALUE = "arguments[0].value = arguments[1]"  # what must be typed into a date depends on the locale
+
+
+class GuestTests(SchoolCase):
+    def setUp(self):
+        super().setUp()
+        key = self.page.setup_link().partition("=")[2]
+        self.tokens["root"] = None  # nobody can log in before the setup
+        board = {"board_name": "Optics Lab", "policy": "convite", "purpose": "equipe", "channel": "general"}
+        self.tokens["root"] = self.write("root", "setup", key=key, password=PASSWORD, **board)["token"]
+        for number in range(29):
+            self.write("root", "channel", channel=f"project-{number:02}")
+        self.write("root", "publish", channel="general", message=SECRET)
+        self.head.set_viewport(*LAPTOP)
+        self.head.open("/#general")
+        log_in(self.head)
+        self.head.wait_for_posts([SECRET])
+
+    def join(self, name, size, promise):
+        """Create an account with the link that the head has on the screen."""
+        person = self.person(name, language="en", size=size)
+        person.driver.get(self.head.find(".share input").get_property("value"))
+        person.expect_text("#login-form .muted").to_match(promise)
+        self.check_screen(person, f"{name}-arrives")
+        log_in(person)
+        person.wait_for_channels()
+        return person
+
+    def manage(self, name, action):
+        click(self.head, "#invite-shortcut", "#tab-people")
+        fill(self.head, "#people-search", name)
+        self.head.expect(lambda: len(self.head.find_all("#people-list li"))).to_equal(1)
+        click(self.head, "#people-list button", action)
+
+    def close_dialogs(self):
+        self.head.wait_until_gone("#question[open]")
+        self.head.press(Keys.ESCAPE)
+        self.head.wait_until_gone("dialog[open]")
+
+    def test_course_link_creates_a_guest_who_becomes_a_member_and_back(self):
+        head = self.head
+        channels = [{"title": "News", "kind": "announcements"}, {"title": "Chat"}]
+        chat = self.write("root", "create_space", space="Optics", channels=channels)["channels"][1]
+        head.open(f"/#{chat}")
+        click(head, "#space-about", "#tab-links")
+        head.expect_text(".link-opens").to_contain("guests")
+        click(head, "#create-invitation")
+        head.expect_text("#invitations").to_contain("guests")
+        self.check_screen(head, "course-link")
+        student = self.join("sam", PHONE, "guest")
+        self.close_dialogs()
+
+        student.open(f"/#{chat}")
+        student.send_posts("Hello")
+        head.find(".post .guest-badge")
+        student.expect_text("#guests-open").to_contain("1")
+        self.check_screen(student, "course")
+        click(head, "#guests-open")
+        head.expect_text("#space-members .rows").to_contain("Guest")
+        self.check_screen(head, "course-roster")
+        self.close_dialogs()
+        click(student, "#menu")
+        student.find("#guest-note")
+        student.expect_all("#channels a, #new-channel:not([hidden]), #open-bots:not([hidden])").to_be_absent()
+        self.check_screen(student, "student-sidebar")
+
+        self.manage("sam", "#membership")
+        self.check_screen(head, "make-member")
+        head.confirm()
+        click(student, "#channels [href='#general']")
+        student.wait_for_posts([SECRET])
+        student.expect(lambda: student.run(STORED)).to_contain(SECRET)
+        head.expect_text("#membership").to_contain("guest")
+        click(head, "#membership")
+        head.confirm()
+        student.expect_text("#nothing").to_contain("guest")
+        student.expect(lambda: student.run(STORED) + student.driver.page_source).not_to_contain(SECRET)
+        student.expect_all("#nothing button:not([hidden]), #channels a").to_be_absent()
+        self.check_screen(student, "lost-channel")
+
+    def test_visitor_gets_two_channels_then_a_third_until_the_last_day(self):
+        head, last_day = self.head, date.today() + timedelta(weeks=6)
+        click(head, "#invite-shortcut")
+        head.expect_text(".link-opens").to_contain("all public channels")
+        self.check_screen(head, "invite")
+        click(head, "#invite-guest", "[value=project-01]", "[value=project-02]")
+        head.run(SET_VALUE, head.find("#guest-until"), last_day.isoformat())
+        click(head, "#guest-form .controls button")
+        head.expect_text(".share").to_match(f"project-01.*project-02.* {last_day.day}, ")
+        self.check_screen(head, "guest-link")
+        visitor = self.join("vera", LAPTOP, "project-01.*project-02")
+        self.close_dialogs()
+        wait_for_texts(visitor, "#channels bdi", ["project-01", "project-02"])
+        visitor.expect_text("#guest-note").to_contain(f" {last_day.day}, ")
+        self.check_screen(visitor, "visitor")
+
+        head.set_viewport(*PHONE)
+        click(head, "#settings-open", "#add-guest")
+        fill(head, "#guest-names", "vera")
+        self.check_screen(head, "add-guest")
+        head.confirm()
+        head.expect_text("#members .rows").to_contain("Guest")
+        self.check_screen(head, "channel-guests")
+        click(visitor, "#channels [href='#general']")
+        visitor.wait_for_posts([SECRET])
+        click(head, "#members .rows .danger.icon")
+        head.confirm()
+        visitor.expect_text("#nothing").to_contain("guest")
+        head.expect_all("#guests-open:not([hidden])").to_be_absent()
+        self.close_dialogs()
+
+        click(visitor, "#new-message-open")
+        fill(visitor, "dialog[open] .picker input", "ROOT")
+        click(visitor, "dialog[open] footer button:last-child")
+        visitor.send_posts("Thank you")
+        visitor.wait_for_posts(["Thank you"])
+
+        click(head, "#menu")
+        self.manage("vera", "#guest-end")
+        head.expect_value("#guest-until").to_equal(last_day.isoformat())
+        self.check_screen(head, "end-date")
+        head.confirm()
+        self.write("root", "set", setting="visitante_ate", which="vera", value=int(time.time()) - 1)
+        visitor.expect_text("#login-problem").to_contain("guest has ended")
+        visitor.expect(lambda: visitor.run(STORED)).not_to_contain("Thank you")
+        self.check_screen(visitor, "ended")
+        head.expect_text("#person .badges").to_contain("ended")
+        self.check_screen(head, "ended-guest")
