@@ -54,7 +54,7 @@ class GuestTests(SchoolCase):
     def test_course_link_creates_a_guest_who_becomes_a_member_and_back(self):
         head = self.head
         channels = [{"title": "News", "kind": "announcements"}, {"title": "Chat"}]
-        chat = self.write("root", "create_space", space="Optics", channels=channels)["channels"][1]
+        chat = self.write("root", "create_space", space="Optics and Photonics 2027", channels=channels)["channels"][1]
         head.open(f"/#{chat}")
         click(head, "#space-about", "#tab-links")
         head.expect_text(".link-opens").to_contain("guests")
@@ -112,6 +112,7 @@ class GuestTests(SchoolCase):
         click(head, "#settings-open", "#add-guest")
         fill(head, "#guest-names", "vera")
         self.check_screen(head, "add-guest")
+        click(head, "#question [role=option]")
         head.confirm()
         head.expect_text("#members .rows").to_contain("Guest")
         self.check_screen(head, "channel-guests")
@@ -124,7 +125,8 @@ class GuestTests(SchoolCase):
         self.close_dialogs()
 
         click(visitor, "#new-message-open")
-        fill(visitor, "dialog[open] .picker input", "ROOT")
+        fill(visitor, "dialog[open] .picker input", "ROOT,")
+        visitor.expect_text("dialog[open] .picker").to_contain("root")
         click(visitor, "dialog[open] footer button:last-child")
         visitor.send_posts("Thank you")
         visitor.wait_for_posts(["Thank you"])

@@ -87,6 +87,6 @@ class SidebarTests(BrowserCase):
         bia.set_viewport(*PHONE)
         bia.open(f"/#{group}")
         self.check_screen(bia, "long-space")
-        bia.find("#space-channels").click()
+        bia.find("#all-channels").click()
         bia.find("#spaces li li:nth-child(4) a").click()
         wait_for_texts(bia, "#space-tabs li bdi", ["Group 2"])

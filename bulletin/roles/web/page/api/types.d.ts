@@ -22,6 +22,8 @@ interface ChannelSettings {
   papel?: Record<string, Role>;
   /** Present if `papel` omits the ordinary members of a large channel. */
   total_membros?: number;
+  /** Absent without guests. */
+  total_visitantes?: number;
   silenciado?: Record<string, number>;
   arquivado?: boolean;
   anuncios?: boolean;

@@ -202,12 +202,13 @@ export class Roster {
     if (!source.owns || !highest) return personRow(user, label, remove);
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(user) }) },
       ...Object.entries(ROLES).slice(0, highest + 1).map(([value, name]) =>
-        element('option', { value, defaultSelected: value === role }, say(name))));
+        element('option', { value, defaultSelected: value === role },
+          value === 'membro' && this.#isGuest(user) ? title : say(name))));
     select.onchange = () => {
       this.#askToChangeRole(user, role, /** @type {Role} */ (select.value));
       select.value = role; // an accepted role gets a new row
     };
-    return personRow(user, title, select, remove);
+    return personRow(user, this.#isGuest(user) && role === 'membro' ? '' : title, select, remove);
   }
 
   /** @type {(user: string) => string} */

@@ -4,7 +4,7 @@ import { spaceSentenceTable } from '../../model/names/teachers.js';
 
 export const say = spaceSentenceTable({
   noTopic: 'This channel has no topic.',
-  public: 'Everybody on the board can read it.',
+  public: 'All members of the board can read it.',
   private: 'Private: only its members can read it.',
   noOwner: 'It has no owner. Ask an administrator to appoint one.',
   announcements: 'Announcements: only owners and moderators post, and everybody can react.',
@@ -44,7 +44,7 @@ export const say = spaceSentenceTable({
   notForGuest: 'As a guest, you can read only the channels to which an owner has added you.',
   guestWithoutChannels: 'You are a guest, and nobody has added you to a channel yet.',
   publicWithGuests: 'All members of the board can read it, and the guests who were added.',
-  allAreMembers: 'Everybody on the board is a member.',
+  allAreMembers: 'All members of the board are in this channel.',
   locksYouOut: 'You were not added, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
 }, {

@@ -16,5 +16,5 @@ export function showGuests({ total_visitantes: number = 0, espaco: space, grupo:
     find('settings-open')?.click();
     find('members')?.scrollIntoView();
   };
-  if (!button.isConnected) find('subtitle')?.prepend(button);
+  if (!button.isConnected) find('space-open')?.after(button);
 }

@@ -42,7 +42,8 @@ function showForm(admin) {
     element('fieldset', {}, element('legend', {}, say('channels')), element('div', {}, ...ticks),
       element('small', { className: 'muted' }, say('channelsHelp'))),
     element('label', {}, say('lastDay'), end.field),
-    element('div', { className: 'controls' }, days, element('button', {}, sayOfAdmin('createInvitation'))),
+    element('label', {}, sayOfAdmin('validity'), days),
+    element('div', { className: 'controls' }, element('button', {}, sayOfAdmin('createInvitation'))),
     box);
   admin.show({ content: form, load: async () => {} });
   heading.focus();

@@ -16,7 +16,7 @@ const dialogButton = (id, ...children) =>
 
 export class SpaceTabs {
   #list = element('ul');
-  #all = element('button', { type: 'button', id: 'space-channels', className: 'plain', 'aria-controls': 'side' });
+  #all = element('button', { type: 'button', id: 'all-channels', className: 'plain', 'aria-controls': 'side' });
   #files = dialogButton('space-files', say('files'));
   #about = dialogButton('space-about', icon(GROUP_ICON), element('span', {}, say('members')));
   #bar = element('nav', { id: 'space-tabs', hidden: true }, this.#list, this.#all, this.#files, this.#about);
