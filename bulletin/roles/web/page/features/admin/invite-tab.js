@@ -9,7 +9,7 @@ import { displayName } from '../../model/names/directory.js';
 import { admitsGuests } from '../../model/names/guests.js';
 import { hasTeachers } from '../../model/names/teachers.js';
 import { question } from '../../widgets/question.js';
-import { guestSection } from '../guests/invite.js';
+import { guestSection } from './guest-invitation.js';
 import { describeLink, spaceLinkTerms } from '../guests/terms.js';
 import { say } from './sentences.js';
 import { createLink, shareBox, validityChoice } from './share.js';

@@ -12,7 +12,7 @@ import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { question } from '../../widgets/question.js';
 import { askForDisplayName } from '../account/profile.js';
 import { classesRow } from '../classes/person.js';
-import { guestRows } from '../guests/person.js';
+import { guestRows } from './guest-rows.js';
 import { badges, isMuted, muteLabel, shownName } from './people.js';
 import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from './recent-posts.js';
 import { askForRemoval } from './removal.js';

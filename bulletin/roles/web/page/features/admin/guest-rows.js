@@ -7,12 +7,12 @@ import { admitsGuests } from '../../model/names/guests.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { fetchLostWebhooks } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
-import { shownName } from '../admin/people.js';
-import { hasEnded, lastDay, lastDayField } from './dates.js';
-import { say } from './sentences.js';
+import { shownName } from './people.js';
+import { hasEnded, lastDay, lastDayField } from '../guests/dates.js';
+import { say } from '../guests/sentences.js';
 
 /**
- * @param {import('../admin/dialog.js').AdminDialog} admin
+ * @param {import('./dialog.js').AdminDialog} admin
  * @param {() => Replies.Profile} current
  */
 export function guestRows(admin, current) {

@@ -2,13 +2,13 @@
 // The administrators' form for a guest's invitation: channels, and an end date.
 
 import { element, icon } from '../../basics/dom.js';
-import { say as sayOfAdmin } from '../admin/sentences.js';
-import { createLink, shareBox, validityChoice } from '../admin/share.js';
-import { lastDayField } from './dates.js';
-import { say } from './sentences.js';
-import { describeLink } from './terms.js';
+import { say as sayOfAdmin } from './sentences.js';
+import { createLink, shareBox, validityChoice } from './share.js';
+import { lastDayField } from '../guests/dates.js';
+import { say } from '../guests/sentences.js';
+import { describeLink } from '../guests/terms.js';
 
-/** @typedef {import('../admin/dialog.js').AdminDialog} Admin */
+/** @typedef {import('./dialog.js').AdminDialog} Admin */
 
 /** @param {Admin} admin */
 function showForm(admin) {
