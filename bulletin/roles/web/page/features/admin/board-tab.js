@@ -6,7 +6,7 @@ import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { boardNameField, channelPolicyChoice, labelled, policyChoice } from '../entry/fields.js';
 import { say as sayEntry } from '../entry/sentences.js';
-import { say as sayOfGuests } from '../guests/sentences.js';
+import { say as sayOfGuests } from '../../widgets/guests/sentences.js';
 import { contactSection } from './contact-section.js';
 import { purposeRows } from '../purpose/settings.js';
 import { ownerlessChannels } from './ownerless.js';

@@ -4,15 +4,16 @@
 import { element, icon } from '../../basics/dom.js';
 import { say as sayOfAdmin } from './sentences.js';
 import { createLink, shareBox, validityChoice } from './share.js';
-import { lastDayField } from '../guests/dates.js';
-import { say } from '../guests/sentences.js';
-import { describeLink } from '../guests/terms.js';
+import { lastDayField } from '../../widgets/guests/dates.js';
+import { say } from '../../widgets/guests/sentences.js';
+import { describeLink } from '../../widgets/guests/terms.js';
 
 /** @typedef {import('./dialog.js').AdminDialog} Admin */
 
 /** @param {Admin} admin */
 function showForm(admin) {
-  const { board } = admin.account;
+  /** @type {import('../../state/store.js').Store} */
+  const board = admin.account.board;
   const ticks = board.namedChannels()
     .filter((channel) => !board.secret.has(channel) && !board.archived.has(channel))
     .map((channel) => [channel, board.shown(`#${channel}`)])

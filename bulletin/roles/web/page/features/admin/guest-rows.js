@@ -8,8 +8,8 @@ import { actionRow } from '../../widgets/action-row.js';
 import { fetchLostWebhooks } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
 import { shownName } from './people.js';
-import { hasEnded, lastDay, lastDayField } from '../guests/dates.js';
-import { say } from '../guests/sentences.js';
+import { hasEnded, lastDay, lastDayField } from '../../widgets/guests/dates.js';
+import { say } from '../../widgets/guests/sentences.js';
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
@@ -22,7 +22,8 @@ export function guestRows(admin, current) {
 
   const membership = actionRow('membership', say('membership'), () => admin.attempt(async () => {
     const person = current();
-    const [act, values] = [/** @type {const} */ (person.guest ? 'makeMember' : 'makeGuest'), { name: shownName(person) }];
+    const act = person.guest ? 'makeMember' : 'makeGuest';
+    const values = { name: shownName(person) };
     const webhooks = person.guest ? [] : await fetchLostWebhooks(board, person.name);
     const names = webhooks.map(({ name }) => name).join(', ');
     question({

@@ -10,7 +10,7 @@ import { admitsGuests } from '../../model/names/guests.js';
 import { hasTeachers } from '../../model/names/teachers.js';
 import { question } from '../../widgets/question.js';
 import { guestSection } from './guest-invitation.js';
-import { describeLink, spaceLinkTerms } from '../guests/terms.js';
+import { describeLink, spaceLinkTerms } from '../../widgets/guests/terms.js';
 import { say } from './sentences.js';
 import { createLink, shareBox, validityChoice } from './share.js';
 import { time } from './times.js';

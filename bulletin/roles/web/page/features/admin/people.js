@@ -8,8 +8,8 @@ import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
 import { fullProfile } from '../../state/directory.js';
 import { findPeople } from '../../state/people-requests.js';
-import { hasEnded, lastDay } from '../guests/dates.js';
-import { say as sayOfGuests } from '../guests/sentences.js';
+import { hasEnded, lastDay } from '../../widgets/guests/dates.js';
+import { say as sayOfGuests } from '../../widgets/guests/sentences.js';
 import { say } from './sentences.js';
 import { time } from './times.js';
 

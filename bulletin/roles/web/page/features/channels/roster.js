@@ -71,7 +71,7 @@ export class Roster {
     this.expand = element('button', { type: 'button', id: `${prefix}all-members`, className: 'plain older' });
     this.addGuest = element('button', {
       type: 'button', id: `${prefix}add-guest`, className: 'plain older', 'aria-haspopup': 'dialog',
-      onclick: async () => (await orOfferReload(import('../guests/add.js')))?.askToAddGuest(view),
+      onclick: async () => (await orOfferReload(import('../../widgets/guests/add.js')))?.askToAddGuest(view),
     }, sayOfNames('addGuest'));
     this.members = element('form', { id: `${prefix}members`, className: 'members' },
       element('h3'),

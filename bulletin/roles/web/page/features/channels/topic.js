@@ -9,7 +9,7 @@ import { withoutMarks } from '../../model/formatting/plain.js';
 import { withChannelEvent } from '../../model/channel-settings.js';
 import { PINS, placeKey } from '../../model/places.js';
 import { involvesGuest } from '../../model/names/guests.js';
-import { showGuests } from '../guests/header.js';
+import { showGuests } from '../../widgets/guests/header.js';
 import { Pins } from '../pins/pins.js';
 import { showSpaceButton } from '../../widgets/space-buttons.js';
 import { Settings } from './settings.js';

@@ -8,7 +8,7 @@ import { admitsGuests } from '../../model/names/guests.js';
 import { hasTeachers } from '../../model/names/teachers.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { changeContact } from '../admin/contact-section.js';
-import { say as sayOfGuests } from '../guests/sentences.js';
+import { say as sayOfGuests } from '../../widgets/guests/sentences.js';
 import { purposeChoice } from './choice.js';
 import { say } from './sentences.js';
 import { teacherList } from './teacher-list.js';

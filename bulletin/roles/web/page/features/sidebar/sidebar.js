@@ -131,7 +131,7 @@ export class Sidebar {
     const filter = find('filter').value.trim();
     patch(find('new-channel'), { hidden: Boolean(board.isRestricted || board.settings.visitante) });
     if (board.settings.visitante || find('guest-note')) {
-      import('../guests/own-note.js').then((module) => module.showGuestNote(board.settings), console.warn);
+      import('../../widgets/guests/own-note.js').then((module) => module.showGuestNote(board.settings), console.warn);
     }
     patch(find('leave'), { textContent: say(this.account.proven ? 'logOutHere' : 'leave') });
     const { sign, text } = parseFilter(filter);

@@ -4,11 +4,11 @@
 import { Refused, write } from '../../api/ask.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
-import { PeoplePicker } from '../../widgets/people/picker.js';
-import { question } from '../../widgets/question.js';
+import { PeoplePicker } from '../people/picker.js';
+import { question } from '../question.js';
 import { say } from './sentences.js';
 
-/** @param {import('../channels/forms.js').ChannelView} view */
+/** @param {import('../../features/channels/forms.js').ChannelView} view */
 export function askToAddGuest({ board, source }) {
   const { channel, settings: { papel: roles = {} } } = source;
   // Adding a moderator again would demote them.

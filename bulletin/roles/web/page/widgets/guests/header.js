@@ -3,7 +3,7 @@
 
 import { element, find, patch } from '../../basics/dom.js';
 import { say } from '../../model/names/sentences.js';
-import { openSpace } from '../../widgets/space-buttons.js';
+import { openSpace } from '../space-buttons.js';
 
 const button = element('button',
   { type: 'button', id: 'guests-open', className: 'plain guest-badge', 'aria-haspopup': 'dialog', hidden: true });
