@@ -88,7 +88,7 @@ class GuestTests(SchoolCase):
         click(head, "#membership")
         head.confirm()
         student.expect_text("#nothing").to_contain("guest")
-        student.expect(lambda: student.run(STORED) + student.driver.page_source).not_to_contain(SECRET)
+        student.expect(lambda: SECRET in student.run(STORED) + student.driver.page_source).to_equal(False)
         student.expect_all("#nothing button:not([hidden]), #channels a").to_be_absent()
         self.check_screen(student, "lost-channel")
 

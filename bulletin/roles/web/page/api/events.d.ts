@@ -16,6 +16,9 @@ type AccountSettings = {
   fixar_e_chamar?: boolean;
   contato?: SettingValues['contato'];
   administrador?: boolean;
+  /** Whether the user is a guest, and when their access ends, or 0. */
+  visitante?: boolean;
+  visitante_ate?: number;
   /** Whether the user's join links may create accounts. */
   convida?: boolean;
   silenciado?: Record<string, number>;

@@ -168,7 +168,8 @@ export class Store {
     for (const channel of this.groups.keys()) if (!groups.has(channel)) this.#drop(channel);
     this.groups = groups;
     const heads = new Map(Object.entries(settings.canais ?? {}));
-    for (const channel of this.secret) if (!heads.has(channel)) this.#hide(channel);
+    const losable = settings.visitante ? this.channels.keys() : this.secret; // a guest can lose a public one too
+    for (const channel of losable) if (!heads.has(channel)) this.#hide(channel);
     this.unread.setSettings(settings);
     if (this.ready && this.#kinds() !== kinds) this.signal({ event: 'recount', isShared: true });
     this.signal({ event: 'settings' });
@@ -505,6 +506,8 @@ export class Store {
   /** @param {string} name */
   exists(name) {
     if (this.isErased(name)) return this.latest.has(name);
+    // A guest keeps a conversation with somebody who has left their sight.
+    if (this.settings.visitante && name[0] === '@' && this.latest.has(name)) return true;
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));
   }
 

@@ -17,6 +17,7 @@ import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js'
 import { splitMention } from '../../model/formatting/mention.js';
 import { displayName, hasName } from '../../model/names/directory.js';
 import { hueOf } from '../../model/names/hues.js';
+import { isByGuest } from '../../model/names/guests.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
 import { isReminder } from '../../model/posts.js';
@@ -284,7 +285,7 @@ function update(child, row, context) {
   const { post } = row;
   if (isFolded(post)) return showFolded(child, row, context);
   const marks = post && [context.isPinned(post), context.isSaved(post), context.linkToReplies(post), context.isByStaff(post),
-    isByTeacher(post), context.hasAskedAnonymously(post), Boolean(context.question),
+    isByTeacher(post), isByGuest(post), context.hasAskedAnonymously(post), Boolean(context.question),
     isAccepted(post, context) && acceptanceOf(context.question)];
   child.classList.toggle('accepted', isAccepted(post, context));
   child.classList.toggle('first', row.first || Boolean(marks?.[0] || marks?.[1] || child.wasFolded));

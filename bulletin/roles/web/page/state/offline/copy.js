@@ -16,6 +16,7 @@ const KEY = 'copy';
 const WRITER = 'copy-writer';
 const FORMAT = 2; // raise it when a `snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
+const LOSSES = ['settings', 'channels', 'channel']; // the events that can take a channel away
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
 // A day's changes cost more than the page's load, so a crowd drops its old copies and refills them slowly.
 const CROWD_PEOPLE = 100;
@@ -41,6 +42,8 @@ export class OfflineCopy {
   #isWiped = false;
   #timer = 0;
   #id = random(8);
+  /** @type {string[]} The channels in the last save. */
+  #savedChannels = [];
   /** @type {Promise<Copy | null>} The copy of the last visit, or of another tab. */
   #stored = Promise.resolve(null);
 
@@ -59,6 +62,10 @@ export class OfflineCopy {
     store.onChange(({ event, missed }) => {
       if (event === 'loaded' || (event === 'stale' && missed)) this.#update();
       if (event !== 'present') this.saveSoon();
+      // A lost channel's posts must not wait for the next save. During a load, nothing is saved.
+      if (LOSSES.includes(event) && this.#savedChannels.some((channel) => !store.channels.has(channel))) {
+        follower.inTurn(async () => void this.#save());
+      }
     });
     const comeToFront = () => this.#isWriter() || this.#takeOver();
     addEventListener('focus', comeToFront);
@@ -139,6 +146,7 @@ export class OfflineCopy {
     clearTimeout(this.#timer);
     this.#timer = 0;
     if (!cursor || this.#isWiped || !this.#maySave || !this.#isWriter()) return;
+    this.#savedChannels = [...store.channels.keys()];
     store.recent.trim();
     let room = CHARACTERS_MAX;
     const fitting = store.recent.ranked().filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
