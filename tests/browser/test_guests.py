@@ -54,7 +54,9 @@ class GuestTests(SchoolCase):
     def test_course_link_creates_a_guest_who_becomes_a_member_and_back(self):
         head = self.head
         channels = [{"title": "News", "kind": "announcements"}, {"title": "Chat"}]
-        chat = self.write("root", "create_space", space="Optics and Photonics 2027", channels=channels)["channels"][1]
+        chat = self.write("root", "create_space", space="Optics and Photonics 2027", channels=channels)[
+            "channels"
+        ][1]
         head.open(f"/#{chat}")
         click(head, "#space-about", "#tab-links")
         head.expect_text(".link-opens").to_contain("guests")
