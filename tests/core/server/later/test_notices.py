@@ -17,6 +17,12 @@ class PushTests(PushCase):
         self.done("message", **self.ana, dst="ana", message="nota")
         self.assertEqual(self.bodies(), ["lembrete"])
 
+    def test_mention_in_a_scheduled_post_is_pushed_only_when_it_appears(self):
+        self.done("schedule", **self.bia, channel="geral", message="@ana oi", at=self.cluster.now.wall + 60)
+        self.assertEqual(self.bodies(), [])
+        self.cluster.run(60)
+        self.assertEqual(self.bodies(), ["@ana oi"])
+
     def test_reminder_respects_a_pause(self):
         self.done("set", **self.ana, setting="pausa", value=3600)
         self.remind()
