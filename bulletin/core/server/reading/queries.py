@@ -471,7 +471,7 @@ def _settings_for_login(
     shown["denuncias"] = len(reports_for(settings, user, time))
     if kept := kept_reports_for(settings, user, time):
         shown["provas"] = len(kept)
-    if settings.get_all(SAVED, user) or settings.get_all(SCHEDULED, user):
+    if bool(settings.get_all(SAVED, user)) or settings.get_all(SCHEDULED, user):
         shown["depois"] = True  # Otherwise a client needn't ask for them.
     shown["novos"] = _unopened_channels(board, user, readable, private)
     return shown
