@@ -26,6 +26,15 @@ class SavedTests(LaterCase):
         self.done("save", **self.bia, **HERE, seq=2, remove=True)
         self.assertEqual((self.saved(self.bia), self.saved(self.ana)), ([(3, None), (1, None)], []))
 
+    def test_the_settings_tell_only_their_owner_that_there_is_something_to_list(self):
+        def told(user):
+            return "depois" in self.done("settings", **user)["settings"]
+
+        self.done("save", **self.bia, **HERE, seq=self.say("um"))
+        self.assertEqual([told(self.bia), told(self.ana), told({"user": "bia"})], [True, False, False])
+        self.done("save", **self.bia, **HERE, seq=1, remove=True)
+        self.assertFalse(told(self.bia))
+
     def test_both_parties_save_a_private_message_and_an_erased_recipient_is_masked(self):
         self.say("oi", dst="bia")
         for user in self.ana, self.bia:
