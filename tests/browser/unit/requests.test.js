@@ -39,7 +39,7 @@ function open(t, last, more = {}) {
   const conversation = new Conversation('#Área 1', {
     board,
     log,
-    sender: { outbox: { entries: () => [] } },
+    sender: { outbox: { entries: () => [], changes: () => [] } },
     changed() {},
     ...more,
   });
