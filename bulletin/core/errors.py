@@ -728,6 +728,10 @@ class Reason(Enum):
         ),
     )
     NOT_FOR_GUESTS = ("visitante", N_("Guests can't do this. Ask a member or an administrator."))
+    RECIPIENT_ENDED = (
+        "visitante_ausente",
+        N_("This guest's access has ended, so they can't read messages. An administrator can extend it."),
+    )
     GUEST_OUT_OF_REACH = (
         "fora_do_alcance",
         N_(

@@ -185,6 +185,7 @@ WIRE_PORTUGUESE: Final = {
     "This channel's history is being imported. Post when the import has finished.": 'O histórico deste canal está sendo importado. Publique quando a importação terminar.',
     "This channel's space is in the trash. Restore the space first.": 'O espaço deste canal está na lixeira. Restaure o espaço primeiro.',
     'This e-mail address is invalid. Type a single one, without accents, like ana@example.org.': 'Este endereço de e-mail é inválido. Digite um só, sem acentos, como ana@example.org.',
+    "This guest's access has ended, so they can't read messages. An administrator can extend it.": 'O acesso deste visitante terminou, então ele não pode ler mensagens. Quem administra o mural pode prorrogá-lo.',
     'This id has expired, so the outcome of the request is unknown. Check the history.': 'Este id é antigo demais: o mural não sabe mais se atendeu o pedido. Confira no histórico.',
     'This identity belongs to another account here. Use that one, or ask an administrator.': 'Esta identidade pertence a outra conta do mural. Use essa conta, ou fale com um admin.',
     'This identity is not admitted. Switch accounts at the provider, or ask for a reset link.': 'Esta identidade não é admitida. Use outra conta do provedor, ou peça um link de redefinição.',

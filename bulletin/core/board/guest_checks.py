@@ -27,13 +27,15 @@ from bulletin.core.errors import Code, Reason, Refusal
 
 
 def check_guests(settings: BoardSettings, actor: Actor, command: Command, payload: Any) -> None:
-    """Refuse what a guest may not do, and a private message to a guest who doesn't see its sender."""
+    """Refuse what a guest may not do, and a private message to a guest who can't read it or see its sender."""
     # Without a token, only the operator, webhooks and those who log in act on an invite-only board.
     if not settings.guests.names or actor.auth is not AuthMethod.TOKEN:
         return
     rule = COMMAND_RULES[command.kind]
     if rule is posts.SEND or (rule is posts.EDIT and payload.inbox and command.message):
         check_conversation(settings, actor.user, command.target)
+    if rule is posts.SEND and settings.guests.has_ended(command.target, actor.time):
+        raise Refusal(Code.FORBIDDEN, "receptor", Reason.RECIPIENT_ENDED)
     if actor.user in settings.guests.names and rule.needs is Access.NONE:
         if not rule.for_guests:
             _refuse()

@@ -29,6 +29,9 @@ class Guests:
         if requester.auth is not AuthMethod.TOKEN:
             return False
         if self._writes_privately(command):
+            is_to_guest = command.kind == CommandKind.SEND and self.accounts.is_guest(command.target)
+            if is_to_guest and self.accounts.has_ended(command.target, command.time):
+                return True
             return not (sees(user, command.target) and sees(command.target, user))
         return self.accounts.is_guest(user) and self._forbids_guest(user, command)
 

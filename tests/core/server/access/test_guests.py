@@ -298,6 +298,17 @@ class StaffTests(GuestCase):
         self.assertNotIn("Beatriz", str(self.do("eva", "space_members", space="course")))
 
 
+class EndedRecipientTests(GuestCase):
+    def test_sender_is_told_that_a_guest_can_no_longer_read(self):
+        self.invite_guest("eva", "project", guest_until=self.in_days(1))
+        seq = self.do("bia", "message", dst="eva", message="welcome")["seq"]
+        self.skip_days(1.1)
+        self.expect("visitante_ausente", "bia", "message", dst="eva", message="still there?")
+        self.do("bia", "delete", dst="eva", seq=seq)
+        self.do("root", "set", setting="visitante_ate", which="eva", value=None)
+        self.do("bia", "message", dst="eva", message="welcome back")
+
+
 class LaterTests(GuestCase):
     def setUp(self):
         self.patch(dates, "CLOCK_STABLE_SECONDS", 0.0)

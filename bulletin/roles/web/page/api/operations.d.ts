@@ -2316,6 +2316,7 @@ type ErrorReason =
   | 'so_professores'
   | 'contato_aberto'
   | 'visitante'
+  | 'visitante_ausente'
   | 'fora_do_alcance'
   | 'visita_encerrada'
   | 'visitante_sem_convite'
