@@ -42,7 +42,8 @@ DEVELOPER_CALLS = {
     "failure",
     "wrong_type",
 }  # exception constructors and log calls, which are not translated
-DEVELOPER_CONSTANTS = {"NUMBER_AFTER_POST", "_EXPECTED", "_AMBIGUOUS"}  # the library's exceptions
+DEVELOPER_CONSTANTS = {"NUMBER_AFTER_POST", "_EXPECTED", "_AMBIGUOUS", "_NEVER_IGNORED"}
+"""The texts of the library's exceptions."""
 LOG_FRAGMENTS = {"private message"}
 
 

@@ -15,6 +15,7 @@ ARGUMENTS = {
     "text": "oi",
     "question": "Quando?",
     "words": "oi",
+    "at": 1_900_000_000,
     "emoji": "👍",
     "kind": "threads",
     "level": "none",

@@ -45,7 +45,8 @@ def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
     suffixes = ("",) if channel else (".without_channel", "")
     keys = *(key + suffix for key in (action + variant, action) for suffix in suffixes), "unknown"
     if title := entry.get("space_title"):
-        channel = language.translate(AUDIT_SENTENCES["space"], title=title)
+        space = AUDIT_SENTENCES["space"]
+        channel = language.translate(space, title=title)
     place = AUDIT_SENTENCES["inChannel" if channel else "onBoard"]
     description = language.translate(
         next(AUDIT_SENTENCES[key] for key in keys if key in AUDIT_SENTENCES),

@@ -51,7 +51,7 @@ COMMANDS: Final[list[Command]] = [
 
 FIRST_COMMANDS: Final = (
     *("login", "users", "create", "channels", "say", "msg"),  # the course's six operations, in its order
-    *("join", "servers", "quit"),
+    "join",
 )
 """The commands that the help explains, and that tab completion offers first."""
 

@@ -787,10 +787,9 @@ async def help_(session: Session, command_name: str | None) -> None:
     if max(map(len, page)) > show.width:
         page = [f"{usage}: {summary}" for usage, summary in listed]
     others = [slash_name(each, language) for each in COMMANDS if each.name not in {*FIRST_COMMANDS, "help"}]
-    show.say(N_("Type a message to post it in the channel shown in the prompt. Commands:"))
+    show.say(N_("What you type is posted. In commands, put quotes around names with spaces:"))
     show.line("\n".join(page))
     show.say(N_("More commands (see {help}): {others}"), help=show.usage("help"), others=" ".join(others))
-    show.say(N_("Type // to begin a message with /. Put quotes around names with spaces."))
     show.say(N_("Tab completes a word. Up and Ctrl-R bring back earlier lines. Ctrl-D quits."))
     show.say(N_("Alt-Enter or Esc Enter starts a new line. Ctrl-C clears input; twice, it quits."))
 

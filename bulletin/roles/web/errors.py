@@ -170,10 +170,11 @@ def header(request: Request, name: str) -> str | None:
 
 def preferred_language(request: Request) -> Language:
     """Return the language that was chosen on the page, or else the board's best in ``Accept-Language``."""
-    chosen = (request.getCookie(LANGUAGE_COOKIE.encode()) or b"").decode("latin-1")
+    # Boards below different paths of one host each set the cookie, and browsers send this board's first.
+    chosen = re.findall(rf"(?:^|;)\s*{LANGUAGE_COOKIE}=(\w+)", header(request, "cookie") or "")
     ranges = _LANGUAGE_RANGE.findall(header(request, "accept-language") or "")
     weighted = sorted(((float(weight or 1), tag) for tag, weight in ranges), key=lambda each: -each[0])
-    return Language.choose([chosen, *(tag for weight, tag in weighted if weight)])
+    return Language.choose([*chosen, *(tag for weight, tag in weighted if weight)])
 
 
 def json_body(request: Request, fields: dict[str, Any], ignored: list[str]) -> bytes:
