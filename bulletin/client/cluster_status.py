@@ -172,6 +172,7 @@ def _server_json(row: MemberRow) -> dict[str, Any]:
     return {
         "name": row.name,
         "rank": row.rank,
+        "votes": row.votes,
         "alive": row.alive,
         "heard": row.age,
         "heartbeats": row.beats,

@@ -2,6 +2,13 @@
 
 from tests.browser.base import BrowserCase
 
+ENTER_TIME = """
+    const [field, time] = arguments;
+    field.value = time;
+    field.dispatchEvent(new Event('input', { bubbles: true }));
+    return field.form.checkValidity();
+"""
+
 
 class BlockingTests(BrowserCase):
     def test_thread_of_a_blocked_person_is_not_new(self):
@@ -65,7 +72,10 @@ class BlockingTests(BrowserCase):
 
         click('#people a[href*="bia"]', '#level-open[data-level="tudo"]', "#toggle-mute", close)
         ana.find('#level-open[data-level="nada"]')
-        click("#me", "[aria-controls=menu-preferences]", "#open-quiet", "#quiet-save")
+        click("#me", "[aria-controls=menu-preferences]", "#open-quiet")
+        for start, is_valid in (("07:00", False), ("22:00", True)):
+            self.assertEqual(ana.run(ENTER_TIME, ana.find("#quiet-0"), start), is_valid)
+        click("#quiet-save")
         ana.find("#quiet-off")
         click("#toggle-pause")
         ana.set_viewport(390, 760)

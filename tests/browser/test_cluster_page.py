@@ -74,10 +74,11 @@ class ClusterTests(BrowserCase):
                 answers,
             )
 
-        def answer(*servers, leader="a", cut="", rounds=9, reference=True):
+        def answer(*servers, leader="a", cut="", voters="abc", rounds=9, reference=True):
             keys = ("name", "alive", "heard", "last", "committed", "leader", "term")
             rows = [
                 dict(zip(keys, (*server, None if server[0] in cut else leader, 3), strict=True))
+                | {"votes": server[0] in voters}
                 for server in servers
             ]
             cluster_fields = {"leader": leader, "term": 3, "rounds": rounds, "reference": reference}
@@ -101,6 +102,11 @@ class ClusterTests(BrowserCase):
             ([answer(a, b, c, cut="bc")], ["electing", [], [full] * 3]),
             ([answer(a, b, dead, cut="b")], ["electing", [], [full, full, short]]),
             ([answer(a, dead, dead)], ["tooFew", [], [full, short]]),
+            ([answer(a, dead, dead, voters="a")], ["silentSome", [], [full, short]]),
+            ([answer(a, b, dead, voters="ac")], ["tooFew", [], [full, full, short]]),
+            ([answer(a, dead, dead, voters="")], ["silentSome", [], [full, short]]),
+            ([answer(a, b, c, cut="bc", voters="")], ["apart", [], [full] * 3]),
+            ([answer(a, b, c, leader=None, voters="")], ["noLeader", [], [full] * 3]),
             ([answer(a, unheard, unheard, rounds=0)], ["newReference", [], [full, [None, 0]]]),
             ([answer(reference=False)], ["noReference", ["referenceGone"], []]),
             ([answer()], ["noServers", [], []]),

@@ -42,7 +42,7 @@ def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
     is_mute = action == settings.MUTED and bool(value)
     is_permanent = is_mute and value > time + BAN_SECONDS / 2
     variant = ".permanent" if is_permanent else f"={value}" if value else ".off"
-    suffixes = ("",) if channel else (".without_channel", "")
+    suffixes = (".without_channel" if not channel else ".own" if which == by else "", "")
     keys = *(key + suffix for key in (action + variant, action) for suffix in suffixes), "unknown"
     if title := entry.get("space_title"):
         space = AUDIT_SENTENCES["space"]

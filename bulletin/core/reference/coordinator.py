@@ -357,7 +357,12 @@ class Coordinator:
                 )
             )
         members = sorted(self._membership.members, key=lambda member: member.rank)
-        return MembersReply(tuple(self._row(member.name, member.rank, member.id) for member in members))
+        return MembersReply(
+            tuple(
+                attrs.evolve(self._row(each.name, each.rank, each.id), votes=each in self._membership.voters)
+                for each in members
+            )
+        )
 
     def _row(self, name: str, rank: int, member: bytes | None = None) -> MemberRow:
         server = self._servers.get(name)

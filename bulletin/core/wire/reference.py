@@ -257,6 +257,7 @@ class MemberRow:
 
     :param age: the seconds since its last heartbeat, or None if there was none since the reference started.
     :param beats: the number of its heartbeats since the reference started.
+    :param votes: whether it counts towards the quorum. No server does if the log is in etcd.
     """
 
     name: Annotated[str, Field("name", _NAME)]
@@ -266,6 +267,7 @@ class MemberRow:
     beats: Annotated[int, Field("batidas", _COUNT, 0, always=True)] = 0
     log: Annotated[LogState | None, InlineObject(LogState)] = None
     condition: Annotated[ServerHealth | None, InlineObject(ServerHealth)] = None
+    votes: Annotated[bool, Field("vota", FLAG, True)] = True
 
 
 @value

@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core import codec
 from bulletin.core.errors import Code, Reason
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.reference import coordinator
 from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
 from bulletin.core.wire.envelope import Dialect, Encoding
@@ -412,6 +412,19 @@ class MembersTests(CoordinatorCase):
 
     def heartbeat_with(self, name, log, condition=None):
         self.ask(HeartbeatRequest(name, member_id(name, 1), b"C" * 16, log, condition))
+
+    def test_learners_and_servers_on_etcd_do_not_vote(self):
+        document = document_of("a", "b")
+        a, b = document.members
+        self.rank("a", document=document.encode())
+        for membership, votes in (
+            (Membership((a,), (b,)), [True, False]),
+            (Membership((), (a, b)), [False] * 2),
+        ):
+            self.ask(
+                HeartbeatRequest("a", a.id, b"C" * 16, LogState(2, 9, 8, "a"), None, membership.encode())
+            )
+            self.assertEqual([row.votes for row in self.members()], votes)
 
     def test_dead_members_are_listed_with_their_last_reported_state(self):
         document = document_of("a", "b", "c").encode()

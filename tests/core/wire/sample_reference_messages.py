@@ -61,7 +61,7 @@ REPLIES = [
     Adjustment(1.7e9 + 0.25, -3600.0, 0.0005, 2**48),
     MembersReply(()),
     MembersReply((MemberRow("a", 1, True, 0.25, 9, LogState(3, 120, 119, "a")), MemberRow("b", 2, False))),
-    MembersReply((MemberRow("a", 1, True, 0.25, 9, condition=ServerHealth("0.2")),)),
+    MembersReply((MemberRow("a", 1, True, 0.25, 9, condition=ServerHealth("0.2"), votes=False),)),
     RoundReply(known=True),
     RoundReply(known=False),
     ClocksReply(1.7e9, 0, ()),

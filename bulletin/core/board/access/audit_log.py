@@ -48,7 +48,8 @@ _COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, SPACE_TIT
 """Setting one of these is part of running a course, and counts as enrolment."""
 
 _SPACE_ACTIONS: Final = frozenset({
-    APPROVED, ARCHIVED, LINK, MUTED, REMOVED, ROLE, ROSTER_CHANGED, SPACE_RESET, TRASHED,
+    APPROVED, ARCHIVED, LINK, MUTED, REMOVED, ROLE, ROSTER_CHANGED, SPACE_CREATED, SPACE_RESET, SPACE_TITLE,
+    TRASHED,
 })  # fmt: skip
 """In a space's first channel, these apply to the whole space."""
 

@@ -58,7 +58,7 @@ class TitleTests(SetUpBoardTestCase):
         self.change(self.bia, "topico", "Avisos", channel="7A")
         self.change(self.bia, "papel", "dono", channel="7A", which="ana")
         self.done("trash", **self.bia, channel="7A", whole_space=True)
-        trashed = [("criar_espaco", None), ("topico", None), ("papel", "7A"), ("lixeira", "7A")]
+        trashed = [("criar_espaco", "7A"), ("topico", None), ("papel", "7A"), ("lixeira", "7A")]
         self.assertEqual(titles(), trashed)
         self.done("delete_trashed", **self.ana, channel="7A")
         self.cluster.run(5)

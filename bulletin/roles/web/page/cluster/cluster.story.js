@@ -31,15 +31,18 @@ export function headline(state) {
   const { servers } = state;
   const leader = leaderOf(state);
   const silent = servers.filter(isSilent).map((server) => server.name);
-  const [count, alive, needed] = [servers.length, servers.length - silent.length, Math.floor(servers.length / 2) + 1];
+  const voters = servers.filter((server) => server.votes); // none, if the log is in etcd
+  const [count, needed] = [servers.length, voters.length && Math.floor(voters.length / 2) + 1];
+  const alive = voters.filter((server) => !isSilent(server)).length;
   if (!state.reference) return { tone: 'warning', sentence: ['noReference'] };
   if (!isKnown(state)) return { tone: 'warning', sentence: ['newReference'] };
   if (!count) return { tone: 'warning', sentence: ['noServers'] };
   if (servers.every((server) => server.term === null && server.alive)) return { tone: 'warning', sentence: ['leaderUnknown', { count }] };
-  if (alive < needed) return { tone: 'bad', sentence: ['tooFew', { alive, count, needed }] };
+  if (alive < needed) return { tone: 'bad', sentence: ['tooFew', { alive, count: voters.length, needed }] };
   // A server that is cut off from the others still sends its heartbeats to the reference.
   const apart = servers.filter((server) => !['leader', 'follower'].includes(role(server, leader?.name)));
-  if (!leader || count - apart.length < needed) return { tone: 'bad', sentence: ['electing', { needed }] };
+  const hasQuorum = voters.filter((server) => !apart.includes(server)).length >= needed;
+  if (!leader || !hasQuorum) return { tone: 'bad', sentence: [needed ? 'electing' : 'noLeader', { needed }] };
   const names = apart.map((server) => server.name);
   if (names.length > silent.length) return { tone: 'warning', sentence: ['apart', { leader: leader.name, names }] };
   if (silent.length) return { tone: 'warning', sentence: ['silentSome', { leader: leader.name, names: silent }] };

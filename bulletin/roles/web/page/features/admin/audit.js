@@ -25,7 +25,8 @@ export function describeEntry({ user, ajuste, canal, qual: which, valor: value, 
   const setting = ajuste === 'convida' && hasTeachers() ? 'teacher' : ajuste;
   const until = ['silenciado', 'visitante_ate'].includes(setting) && typeof value === 'number' ? value : 0;
   const variant = !value ? '.off' : setting === 'silenciado' && isPermanent(until) ? '.permanent' : `=${value}`;
-  const keys = [setting + variant, setting].flatMap((key) => (canal ? key : [`${key}.without_channel`, key]));
+  const suffix = !canal ? '.without_channel' : which === user ? '.own' : '';
+  const keys = [setting + variant, setting].flatMap((key) => [key + suffix, key]);
   const key = keys.find(say.has) ?? 'unknown';
   const channel = title ? say(hasClasses() ? 'class' : 'space', { title }) : shown.channel(canal);
   const where = canal ? say('inChannel', { channel }) : say('onBoard');

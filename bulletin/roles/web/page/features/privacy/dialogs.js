@@ -94,7 +94,8 @@ function scheduleForm(hours, save) {
     event.preventDefault();
     save('sossego', `${start.value}-${end.value} ${zones.value}`);
   };
-  return element('form', { onsubmit },
+  const oninput = () => end.setCustomValidity(start.value === end.value ? say('sameTimes') : '');
+  return element('form', { onsubmit, oninput },
     element('h3', {}, hours ? say('dailyOn', { start: times[0], end: times[1] }) : say('dailyOff')),
     element('div', {}, element('label', {}, say('from'), start), element('label', {}, say('until'), end)),
     element('label', {}, say('zone'), zones),

@@ -30,6 +30,7 @@ export const say = sentenceTable({
   from: 'From',
   until: 'Until',
   zone: 'Time zone',
+  sameTimes: 'Choose two different times.',
   save: 'Save',
   turnOn: 'Turn on',
   turnOff: 'Turn off',
