@@ -30,6 +30,9 @@ FURTHER_FIELDS = {
     "edit": {"channel": "geral"},
     "delete": {"channel": "geral"},
     "react": {"channel": "geral"},
+    "save": {"channel": "geral"},
+    "remind": {"channel": "geral"},
+    "schedule": {"channel": "geral", "time_zone": "UTC"},
     "login": {"password": "a password"},
     "set": {"setting": "title", "channel": "geral", "value": "Geral"},
     "preview_contact": {"contact": "teachers"},
@@ -66,6 +69,8 @@ def every_field():
             if field.required
         } | FURTHER_FIELDS.get(name, {})
         for attribute, field in operation.fields:
+            if (name, english_name(field)) == ("schedule", "anonymous"):
+                continue  # It exists only to be refused.
             if (key := (field, name in FURTHER_FIELDS and name)) not in seen:
                 seen.add(key)
                 yield name, valid, english_name(field), wire_type(operation.request, attribute, field)
@@ -107,7 +112,8 @@ class EveryFieldTests(WebTestCase):
     def test_value_of_a_wrong_type_is_refused_or_listed(self):
         for *case, kind in every_field():
             for value in WRONG_VALUES:
-                if type(value) is not kind and not (case[-1] == "value" and value == "seven"):
+                is_right = type(value) is kind or (kind, type(value)) == (float, int)
+                if not is_right and not (case[-1] == "value" and value == "seven"):
                     self.assertIn(self.outcome(*case, value), ("refused", "ignored"), (case, value))
 
 
@@ -148,7 +154,7 @@ class MeaningTests(WebTestCase):
             ("history", {"channel": "geral", "with": "bia", "careful": True}, ["with"]),
             ("set", {"setting": "display_name", "value": "Ana", "channel": "geral"}, ["channel"]),
             ("search", {"text": "oi", "time_zone": "Brasília", "utc_offset": -180}, ["time_zone"]),
-            ("create_space", {"space": "7a", "language": "es"}, ["language"]),
+            ("create_space", {"space": "7a", "language": "qq"}, ["language"]),
             ("create_space", {"space": "7b", "language": "English"}, None),
         ):
             self.assertEqual(self.form(operation, **fields).get("ignored"), ignored, fields)
