@@ -431,7 +431,7 @@ BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(in
 ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, record(Arrival),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     personal=[Personal(Place.KEY, export=False)])
-"""The user's latest `Arrival` in a channel that had posts, and that they can read only with a role."""
+"""The user's latest `Arrival` in a channel that had posts, and that they could not read before."""
 
 RECEIPTS_FROM: Final = declare("vistos_desde", Scope.CHANNEL, Key.NONE, count(),
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,

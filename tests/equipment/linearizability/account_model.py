@@ -113,12 +113,14 @@ class Accounts:
         is_shared = setting in ("papel", "silenciado", "arquivado")
         return self.values.get(("espaco", subject, ""), subject) if is_shared else subject
 
-    def space_of_link(self, id_: str) -> str:
+    def space_of_link(self, id_: str, time: float = 0.0) -> str:
         """Return the space that a valid join link joins, or an empty string."""
         spaces = (
             key[1]
             for key, creator in self.values.items()
-            if key[::2] == ("link_espaco", id_) and (self.is_teacher(creator) or not self.restricts_contact)
+            if key[::2] == ("link_espaco", id_)
+            and (self.is_teacher(creator) or not self.restricts_contact)
+            and not self.has_ended(creator, time)
         )
         return next((space for space in spaces if not self.get("arquivado", space)), "")
 
@@ -548,7 +550,7 @@ class Accounts:
             return Code.FORBIDDEN if is_proven else Code.NOT_AUTHORIZED
         if link is not None:
             link.used_by = new_token.request
-        elif verifier is None and (space := self.space_of_link(new_token.invite)):
+        elif verifier is None and (space := self.space_of_link(new_token.invite, time)):
             creator = self.get("link_espaco", space, new_token.invite)
             may_invite = is_admitted or creator in self.administrators or self.get("convida", creator)
             if self.get("barrado", space, user) or (self.get("politica") == "convite" and not may_invite):
@@ -569,7 +571,7 @@ class Accounts:
             public = (name for name in link.guest_channels if not self.get("privado", name))
             self.values |= {("papel", channel, user): "membro" for channel in public}
             self.values |= {("visitante_ate", user, ""): link.guest_until} if link.guest_until else {}
-        elif not (is_team and self.get("politica") == "convite" and self.space_of_link(invite)):
+        elif not (is_team and self.get("politica") == "convite" and self.space_of_link(invite, time)):
             return
         self.values["visitante", user, ""] = True
 

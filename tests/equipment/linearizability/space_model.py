@@ -171,7 +171,7 @@ class Spaces:
         accounts = self.accounts
         if requester.auth is not AuthMethod.TOKEN:
             return Code.NOT_AUTHORIZED
-        space = accounts.space_of_link(UsedLink.unpack(command.payload).id)
+        space = accounts.space_of_link(UsedLink.unpack(command.payload).id, command.time)
         if not space:
             return Code.INVALID_LINK
         if accounts.get("barrado", space, requester.user):

@@ -58,7 +58,7 @@ def join_links(settings: BoardSettings, space: str) -> list[JoinLink]:
 
 
 def find_join_link(settings: BoardSettings, id_: str, time: float) -> JoinLink | None:
-    """Return a link, or None if it is unknown, revoked or expired, or its space is archived."""
+    """Return a link, or None if it is unknown, revoked, expired, an ended guest's or an archived space's."""
     space = settings.spaces.space_by_link.get(id_)
     if (
         space is None
@@ -71,6 +71,8 @@ def find_join_link(settings: BoardSettings, id_: str, time: float) -> JoinLink |
     link = JoinLink(space, id_, *stored)
     if settings.contact_restriction and not acts_for_teacher(settings, link.creator):
         return None  # Only teachers enrol people, also with a link from before the restriction.
+    if settings.guests.has_ended(link.creator, time):
+        return None
     return link if link.expires_at > time else None
 
 

@@ -1,4 +1,4 @@
-"""Records when a role lets a user read a channel, which is where their unread posts begin.
+"""Records when a role, or a guest's promotion, lets a user read a channel, which is where their unread posts begin.
 
 It is kept apart from the read position, because joining is not reading.
 """
@@ -28,10 +28,21 @@ def record_arrivals(board: BoardState, actor: Actor, channels: Iterable[str], us
     """Record that a user has just become a member. In a channel without posts, nothing is stored."""
     if actor.revision < Gate.ARRIVALS:
         return
+    _record(board, [channel for channel in channels if needs_role(board.settings, user, channel)], user)
+
+
+def record_promotion(board: BoardState, user: str) -> None:
+    """Record that a former guest can read the other public channels from now on."""
+    settings = board.settings
+    opened = settings.channels.readable_by(user).difference(settings.roles.channels_of(user))
+    _record(board, sorted(opened), user)
+
+
+def _record(board: BoardState, channels: Iterable[str], user: str) -> None:
     settings = board.settings
     generations = settings.get_all(READ_GENERATION, user)
     for channel in channels:
-        if (seq := board.last_seq(channel)) and needs_role(settings, user, channel):
+        if seq := board.last_seq(channel):
             settings.set(ARRIVAL, channel, user, _shared_arrival(seq, generations.get(channel, 0)))
 
 

@@ -10,6 +10,7 @@ from bulletin.core.board.access.permissions import is_private
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, check_list_length, on_change
+from bulletin.core.board.handlers.arrivals import record_promotion
 from bulletin.core.board.handlers.roles import assign_role, revoke_webhooks, webhooks_lost_by
 from bulletin.core.board.setting_values import GuestInvitation
 from bulletin.core.board.settings import BOT, GUEST, GUEST_UNTIL, INVITE_ONLY, LINK, MEMBER, ROLE
@@ -34,12 +35,14 @@ def _check_mark(board: BoardState, _actor: Actor, change: SettingChange) -> None
             raise Refusal(Code.FORBIDDEN, "qual", Reason.GUEST_WITH_POWERS)
 
 
-def _finish_demotion(board: BoardState, actor: Actor, change: SettingChange, _previous: object) -> None:
+def _finish_mark(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
     if change.value:
         revoke_webhooks(board.settings, actor, webhooks_lost_by(board.settings, change.subject, ""))
+    elif previous and board.settings.policy == INVITE_ONLY:
+        record_promotion(board, change.subject)
 
 
-on_change(GUEST, ChangeRule(check=_check_mark, effect=_finish_demotion))
+on_change(GUEST, ChangeRule(check=_check_mark, effect=_finish_mark))
 
 
 def _check_end(board: BoardState, _actor: Actor, change: SettingChange) -> None:

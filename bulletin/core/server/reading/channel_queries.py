@@ -98,6 +98,7 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
         user
         for user in mentions.users
         if not (settings.users.is_banned(user) or settings.webhooks.has_name(user))
+        and not settings.guests.has_ended(user, request.time)
         and may_read(
             settings,
             user,

@@ -221,7 +221,7 @@ def _positions(board: StateMachine, user: str) -> dict[str, Position]:
     settings = board.settings
     generations, stored = settings.get_all(READ_GENERATION, user), settings.get_all(READ_POSITION, user)
     positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}
-    for name in arrivals_in(settings, settings.roles.channels_of(user), user):
+    for name in arrivals_in(settings, settings.channels.readable_by(user), user):
         start = starting_position(settings, name, user)
         positions[name] = max(start, positions.get(name, start))
     return positions

@@ -226,6 +226,19 @@ class EndTests(GuestCase):
         self.extend()
         self.assertEqual(self.channels_of("eva"), {"avisos"})
 
+    def test_mention_reaches_nobody_after_the_end(self):
+        self.skip_days(3)
+        report = self.do("root", "check_mentions", channel="avisos", text="@eva @ana")
+        self.assertEqual((report["reached"], report["unreachable"]), (["ana"], ["eva"]))
+
+    def test_join_links_pause_with_their_creators_access(self):
+        self.do("ana", "set_roles", space="course", owners=["eva"])
+        self.do("eva", "create_link", kind="join", space="course", key=GUEST_KEY)
+        self.skip_days(3)
+        self.expect("link_invalido", "bia", "join_space", key=GUEST_KEY)
+        self.extend()
+        self.do("bia", "join_space", key=GUEST_KEY)
+
     def test_new_member_has_no_end(self):
         self.mark("eva", is_guest=False)
         self.skip_days(3)
@@ -267,6 +280,15 @@ class UnreadTests(GuestCase):
         self.do("bia", "set", setting="papel", channel="project", which="eva", value="membro")
         self.do("bia", "publish", channel="project", message="new")
         self.assertEqual(self.unread()["project"], 1)
+
+    def test_news_of_the_other_public_channels_begin_with_a_promotion(self):
+        self.do("bia", "set", setting="papel", channel="project", which="eva", value="membro")
+        for channel in "project", "salaries":
+            self.do("bia", "publish", channel=channel, message="@all old")
+        self.mark("eva", is_guest=False)
+        self.do("bia", "publish", channel="salaries", message="new")
+        self.mark("eva", is_guest=False)
+        self.assertEqual([self.unread()[name] for name in ("project", "salaries")], [1, 1])
 
     def test_guest_marks_everything_as_read(self):
         seq = self.do("ana", "publish", channel="course", message="new")["seq"]
