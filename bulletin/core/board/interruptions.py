@@ -4,6 +4,7 @@ None of this needs a gate, since no level before 26 stores a scheduled post.
 """
 
 from typing import Final
+from urllib.parse import quote
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import SCHEDULED
@@ -25,6 +26,15 @@ def stop_messages_to_erased(settings: BoardSettings, name: str) -> None:
     for user, key, post in settings.waiting.to(name):
         stopped = post.stopped(Code.NO_SUCH_USER.value.code)
         settings.set(SCHEDULED, user, key, stopped._replace(stream=ERASED_NAME))
+
+
+def unlink_erased(settings: BoardSettings, name: str) -> None:
+    """Remove an erased user's name from the links in the reminders of private messages."""
+    old, new = (f"#@{quote(each, safe='')}/" for each in (name, ERASED_NAME))
+    for user, key, post in settings.waiting.all():
+        if post.about and old in post.text:
+            unlinked = post._replace(text=post.text.replace(old, new), version=post.version + 1)
+            settings.set(SCHEDULED, user, key, unlinked)
 
 
 def stop_posts_of(settings: BoardSettings, user: str, reason: Reason) -> None:

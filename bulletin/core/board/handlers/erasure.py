@@ -27,7 +27,7 @@ from bulletin.core.board.handlers.bulk_deletion import (
 from bulletin.core.board.handlers.evidence import anonymize_reporters, permit_erasure
 from bulletin.core.board.handlers.uploads import drop_file, release_held_files
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
-from bulletin.core.board.interruptions import stop_messages_to_erased
+from bulletin.core.board.interruptions import stop_messages_to_erased, unlink_erased
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.personal_data import Address, values_naming
 from bulletin.core.board.results import Batch
@@ -128,6 +128,7 @@ def _lock_out(board: BoardState, actor: Actor, names: AbstractSet[str]) -> None:
         end_membership(board, actor, name)
         revoke_webhooks_of(settings, name)
         stop_messages_to_erased(settings, name)
+        unlink_erased(settings, name)
     for channel in sorted(owned):
         if not has_owner(settings, channel):
             settings.set(OWNER_ERASED, channel, "", True)

@@ -46,6 +46,18 @@ class SavedTests(LaterCase):
         self.done("save", **self.ana, dst=ERASED_NAME, seq=1, remove=True)
         self.assertEqual(self.saved(self.ana), [])
 
+    def test_waiting_reminders_lose_an_erased_partners_name(self):
+        self.say("oi", dst="bia")
+        self.done("message", **self.bia, dst="ana", message="oi")
+        for inbox in "ana", "bia":
+            self.done("remind", **self.ana, dst=inbox, seq=1, at=self.now + HOUR, message="Responder")
+        while self.administer("erase_user", which="bia").get("more"):
+            pass
+        self.assertNotIn("bia", str(self.waiting(self.ana)))
+        self.skip_to(self.now + 2 * HOUR)
+        notes = [note["message"] for note in self.notes(self.ana) if "Responder" in note["message"]]
+        self.assertEqual(["bia" in note for note in notes], [False, False])
+
     def test_pages_of_long_posts_skip_none(self):
         for _ in range(12):
             self.done("save", **self.bia, **HERE, seq=self.say("x" * 60_000))
