@@ -29,6 +29,7 @@ from bulletin.client.connection import (
 from bulletin.client.later import Sent
 from bulletin.client.renewal import LoginRenewal
 from bulletin.client.space_names import fetch_space_names, unavailable_names
+from bulletin.core.board.settings import GUEST
 from bulletin.core.errors import N_, Code, Reason
 from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM
@@ -55,6 +56,8 @@ A placeholder such as ``{users}`` is replaced by the full command line of that c
 
 _PATH_HINT: Final = N_("To list a space's channels, run: {space} show SPACE")
 """Creating a channel of that name would make it public, and the real channel's path ambiguous."""
+
+_GUEST_HINT: Final = N_("To list the channels, run: {channels}")
 
 _CHANNEL_PARAMETERS: Final = ("channel", "channels", "names")
 
@@ -251,8 +254,17 @@ class CommandRunner(CommandJob):
         elif advice := board_advice(self.link, show.language, refusal):
             show.console.print_error(advice)
         elif suggestion is None and refusal.code in HINTS and not has_advice:
-            is_path = refusal.code is Code.NO_SUCH_CHANNEL and "/" in (refused.name or "")
-            self._show_hint(_PATH_HINT if is_path else HINTS[refusal.code], refused)
+            self._show_hint(await self._hint_for(refused), refused)
+
+    async def _hint_for(self, refused: Refused) -> str:
+        """Choose a hint that suggests no channel which the user can't or shouldn't create."""
+        if refused.refusal.code is Code.NO_SUCH_CHANNEL:
+            if "/" in (refused.name or ""):
+                return _PATH_HINT
+            with suppress(Refused, NoAnswer):  # the usual hint will do
+                if self.link.caller.token and (await self.board.settings(mine=True)).get(GUEST):
+                    return _GUEST_HINT
+        return HINTS[refused.refusal.code]
 
     async def _awaits_setup(self, refused: Refused) -> bool:
         """Return whether the user was turned away by a board that nobody has set up yet."""

@@ -47,7 +47,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.outgoing_files import PostOptions
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
+from bulletin.core.board.settings import GUEST, REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.class_lists.table import SEPARATOR
 from bulletin.core.client.naming import normalize_name
@@ -152,7 +152,9 @@ async def channels(session: Session) -> None:
         kind = session.show.group_label(name) or private
         notes[name] = f"{kind}, {notes[name]}" if name in notes else kind
     _print_names(session, readable, notes)
-    if not readable:
+    if not readable and session.show.settings.get(GUEST):
+        session.show.notice(N_("You are in no channel yet. Ask a channel's owner to add you."))
+    elif not readable:
         template = N_("There are no channels yet. To create one, type {create}")
         session.show.notice(template, create=session.show.usage("create"))
 
@@ -834,6 +836,9 @@ def _no_such_channel_error(session: Session, channel: str) -> UserError:
         return UserError(
             N_("There is no channel {channel}. Did you mean {near}?"), channel=channel, near=near
         )
+    if session.show.settings.get(GUEST):
+        template = N_("You are in no channel called {channel}. To list yours, type {channels}")
+        return UserError(template, channel=channel, channels=session.show.command("channels"))
     template = N_("There is no channel {channel}. To create it, type {create}")
     return UserError(template, channel=channel, create=f"{session.show.command('create')} {channel}")
 
