@@ -508,6 +508,10 @@ class Reason(Enum):
         "agendada_mudou",
         N_("This post was edited or sent a moment ago. Check the list before you send it again."),
     )
+    POSTS_AT_ONCE = (
+        "envio_imediato",
+        N_("This operation posts at once, and accepts no time. To post later, use 'schedule'."),
+    )
     TIME_IS_PAST = ("hora_passada", N_("That time is past. Choose a later one."))
     TIME_IS_SKIPPED = (
         "hora_inexistente",

@@ -22,6 +22,7 @@ from bulletin.core.limits import (
 from bulletin.core.operations.basics import PAGE_FIELDS, EditPost, History, Publish, React, Send
 from bulletin.core.operations.replies import (
     TOKEN_PREFIX,
+    Posted,
     Result,
 )
 from bulletin.core.operations.table import (
@@ -141,7 +142,18 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
     timestamp, sent = parse_first_timestamp(
         inner.get("timestamp"), inner.get("time"), outer.get("timestamp"), outer.get("time")
     )
+    # The course's clients send a timestamp and no token, and may have fields of their own.
+    if (token or timestamp is None) and isinstance(request, Write):
+        request = _refuse_time(request, inner) or request
     return DecodedRequest(header, clock, timestamp, sent, request, token, inner.get("agrupado") is True)
+
+
+def _refuse_time(request: Write, fields: dict[str, Any]) -> Refusal | None:
+    """Refuse a post with the time field of ``schedule``. Ignoring that would show the post too early."""
+    for name in ("quando", "at") if request.operation.result is Posted else ():
+        if fields.get(name):
+            return Refusal(Code.INVALID_FIELD, name, Reason.POSTS_AT_ONCE)
+    return None
 
 
 def starts_like_write(body: bytes) -> bool:

@@ -20,6 +20,19 @@ from tests.support.board_size import on_three_servers
 
 
 class SendingTests(LaterCase):
+    def test_ordinary_post_with_a_time_is_refused_unless_a_client_of_the_course_sends_it(self):
+        at, course = self.now + HOUR, {"user": "caio", "timestamp": self.now}
+        for sender in self.ana, self.ana | {"timestamp": self.now}, {"user": "caio", "timestamp": None}:
+            for operation, fields in (
+                ("publish", HERE | {"at": at}),
+                ("message", {"dst": "bia", "quando": "2099-01-01T08:00"}),
+                ("poll", HERE | {"at": at, "question": "Quando?", "options": ["hoje", "nunca"]}),
+            ):
+                self.assertEqual(self.reason(operation, **sender, **fields, message="cedo"), "envio_imediato")
+        self.done("publish", **self.ana, **HERE, message="sem hora", at=None)
+        self.done("publish", **course, **HERE, message="do curso", at=self.now)
+        self.assertEqual(self.texts(**HERE), ["sem hora", "do curso"])
+
     def test_post_appears_at_its_time_as_if_its_author_had_sent_it_then(self):
         self.done("publish", **self.ana, **HERE, message="pergunta")
         self.done("publish", **self.ana, **HERE, message="detalhe", reply=1)

@@ -2261,6 +2261,7 @@ type ErrorReason =
   | 'agenda_lotada'
   | 'nao_agendada'
   | 'agendada_mudou'
+  | 'envio_imediato'
   | 'hora_passada'
   | 'hora_inexistente'
   | 'hora_distante'
