@@ -30,6 +30,7 @@ FURTHER_FIELDS = {
     "edit": {"channel": "geral"},
     "delete": {"channel": "geral"},
     "react": {"channel": "geral"},
+    "mark_read": {"positions": "- 0 1 geral"},
     "save": {"channel": "geral"},
     "remind": {"channel": "geral"},
     "schedule": {"channel": "geral", "time_zone": "UTC"},
