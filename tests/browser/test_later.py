@@ -89,7 +89,7 @@ class LaterTests(BrowserCase):
         ana.find("#saved-posts .due")
         self.check_screen(ana, "saved-posts")
         ana.find("#saved-posts .gone + [name=unsave]").click()
-        ana.wait_until_gone("#saved-posts .gone")
+        ana.find("#saved-posts .gone.removed")
         ana.find("#saved-posts .preview").click()
         ana.find(f"{FIRST}.found")
 
@@ -202,6 +202,40 @@ class LaterTests(BrowserCase):
         self.assertFalse({"savePost", "remind"} & set(caio.post_actions(caio.find(FIRST))))
         caio.send_posts("/remind me")
         caio.expect_text("#question p").to_contain("password")
+
+    def test_slips_in_the_lists_and_in_a_title_can_be_undone(self):
+        self.act("bia", "message", dst="ana", message="The key is under the mat")
+        self.act("ana", "remind", dst="ana", seq=1, at=time.time() + 9000)
+        self.act("ana", "save", channel="geral", seq=1)
+        self.act("bia", "channel", channel="ajuda", threads=True)
+        due = time.time() + 3
+        self.act("ana", "schedule", channel="ajuda", message="Hello", at=due, weekly=True, time_zone=ZONE)
+        self.act("bia", "set", channel="ajuda", setting="arquivado", value=True)
+        ana = self.ana("/#@")
+        ana.find("#home button.saved").click()
+        for action, count in (("unsave", 1), ("savePost", 2)):
+            ana.find(f"#saved-posts li:first-child [name={action}]").click()
+            ana.expect(lambda: len(self.act("ana", "later")["saved"])).to_equal(count)
+        ana.press(Keys.ESCAPE)
+
+        ana.find("#home .scheduled .error").click()
+        ana.expect_text(f"{WAITING} .preview").to_contain("The key is under the mat")
+        self.check_screen(ana, "scheduled-reminder")
+        self.act("bia", "set", channel="ajuda", setting="arquivado", value=None)
+        ana.find(f"{WAITING} [name=edit]").click()
+        self.confirm(ana)
+        [weekly] = (entry for entry in self.scheduled() if entry.get("weekly"))
+        self.assertFalse(weekly.get("stopped"))
+        self.assertLess(abs(weekly["at"] - due - 7 * 86_400), 3700)  # Summer time may change.
+        ana.press(Keys.ESCAPE)
+
+        self.go(ana, "#ajuda")
+        ana.find("#ask-title").send_keys("/remind me to call Bia")
+        ana.find("#ask-send").click()
+        ana.expect_value("#question textarea").to_equal("call Bia")
+        ana.find("#question [name=inAnHour]").click()
+        self.confirm(ana)
+        ana.expect_value("#ask-title").to_equal("")
 
     def test_only_its_author_closes_and_reopens_a_poll(self):
         for user in ("bia", "ana"):

@@ -17,6 +17,13 @@ export function fromField(value, now = new Date()) {
   return toField(time) === value.slice(0, 16) ? time : 'skippedTime'; // `Date` moves it past the gap
 }
 
+/** @param {Date} time Returns it, or if it is past, the next time with its weekday and wall time. */
+export function nextWeekly(time, now = new Date()) {
+  let next = time;
+  for (let days = 7; next <= now; days += 7) next = new Date(new Date(time).setDate(time.getDate() + days));
+  return next;
+}
+
 /** Returns the times that one press chooses. The morning is at eight. */
 export function usualTimes(now = new Date()) {
   const morning = (/** @type {number} */ days) =>

@@ -337,7 +337,7 @@ export class Composer {
     if (root?.anonymous && !this.board.ready) return; // only the user's settings say whose it is
     this.chainLoaded();
     const { title, text } = this.drafts.get(this.draft);
-    const isCommand = !title && REMIND_COMMAND.test(text);
+    const isCommand = REMIND_COMMAND.test(title || text);
     if (isCommand || isForLater) this.#askForTime(this.draft, isCommand, isForLater);
     else this.#sendDraft(this.draft);
   }

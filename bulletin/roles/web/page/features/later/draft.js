@@ -77,13 +77,14 @@ export function askAboutRemindCommand(source, postAsText) {
     return question({ title: say('textQuestion'), help, button: say('postAsText'), send, focusesCancel: true });
   }
   const draft = drafts.get(place);
-  const text = textField(draft.text.replace(/^\s*\S+\s*(me\s+)?(to\s+)?/i, ''));
+  const typed = `${draft.title}\n${draft.text}`.trim();
+  const text = textField(typed.replace(/^\S+\s*(me\s+)?(to\s+)?/i, ''));
   const time = new TimeFields(undefined, { mayRepeat: true });
   const send = async () => {
     const [message, when] = [text.input.value, time.read()];
     if (!message.trim()) throw refusal('noText');
     await writeOnce('schedule', { user, dst: user, message, language, ...when });
-    clear(source, draft, { text: '' });
+    clear(source, draft, { title: '', text: '' });
     toast(say('remindsAt', { time: inWords(when.at) }));
   };
   const asText = element('button',

@@ -1,8 +1,13 @@
 // @ts-check
 // A dialog with a list that follows the user's saved and scheduled posts.
 
+import { postAddress } from '../../basics/address.js';
 import { arrange, element, isOutdated } from '../../basics/dom.js';
+import { navigate } from '../../basics/navigation.js';
+import { placeOf } from '../../model/places.js';
+import { place } from '../../model/posts.js';
 import { panel, showOnce } from '../../widgets/panel.js';
+import { preview } from '../../widgets/posts/preview.js';
 import { showStatus } from '../../widgets/status.js';
 
 /** @typedef {{key: string, version: string, draw: () => (Node | string)[]}} Row */
@@ -11,7 +16,7 @@ export class LiveList {
   list = element('ol', { className: 'previews later-list' });
   #status = element('p', { className: 'muted', role: 'status' });
   /** The stable place for the focus, since each row's buttons can go. */
-  body = element('div', { className: 'later-body', tabIndex: -1 }, this.#status, this.list);
+  body = element('div', { className: 'later-body', tabIndex: -1 }, this.list, this.#status);
 
   /**
    * @param {import('../../state/store.js').Store} board
@@ -20,10 +25,22 @@ export class LiveList {
    * @param {() => void} redraw
    */
   constructor(board, id, title, redraw) {
+    this.board = board;
     document.getElementById(id)?.remove(); // a slow load invites a second tap
     this.dialog = panel(id, title, this.body);
     this.dialog.addEventListener('close', board.onChange(({ event }) => event === 'later' && redraw()));
     showOnce(this.dialog);
+  }
+
+  /** @param {Post} post Returns a button that shows its beginning, and leads to it. */
+  preview(post) {
+    const { board, board: { user: me } } = this;
+    const name = placeOf(post, me);
+    const open = () => {
+      this.dialog.close();
+      navigate(postAddress({ name, post: place(post) }, (each) => board.exists(each)));
+    };
+    return preview(post, { me, open, place: board.shown(name) });
   }
 
   /**

@@ -1,17 +1,14 @@
 // @ts-check
 // The list of saved posts, the latest saved first.
+// A removed post keeps its row, so that it can be saved again, and a second tap doesn't hit the next one.
 
 import { read, write } from '../../api/ask.js';
-import { postAddress } from '../../basics/address.js';
 import { element, icon } from '../../basics/dom.js';
-import { navigate } from '../../basics/navigation.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { targetOf } from '../../model/pending.js';
-import { placeOf } from '../../model/places.js';
-import { place } from '../../model/posts.js';
 import { savedKey } from '../../state/later.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
-import { preview, previewKey } from '../../widgets/posts/preview.js';
+import { previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
 import { LiveList } from './list.js';
@@ -26,7 +23,7 @@ const PAGE = 30;
 /** @param {Store} board */
 export const openSaved = (board) => new SavedList(board).loadMore();
 
-/** @type {(name: 'remind' | 'unsave', onclick: () => unknown) => HTMLElement} */
+/** @type {(name: 'remind' | 'savePost' | 'unsave', onclick: () => unknown) => HTMLElement} */
 const iconButton = (name, onclick) => element('button',
   { type: 'button', className: 'plain icon', name, title: sayCommon(name), 'aria-label': sayCommon(name), onclick },
   icon(DRAWINGS[name]));
@@ -36,6 +33,8 @@ class SavedList {
   #items = [];
   /** @type {number | undefined} Where the next page begins. */
   #before;
+  /** @type {Set<Replies.SavedItem>} */
+  #removed = new Set();
   #isComplete = false;
   #problem = '';
   #more = element('button', { type: 'button', className: 'plain more', hidden: true }, say('more'));
@@ -43,12 +42,9 @@ class SavedList {
   /** @param {Store} board */
   constructor(board) {
     this.board = board;
-    this.view = new LiveList(board, 'saved-posts', sayOfLinks('saved'), () => {
-      this.#items = this.#items.filter((item) => board.saved.has(savedKey(item)));
-      this.#draw();
-    });
+    this.view = new LiveList(board, 'saved-posts', sayOfLinks('saved'), () => this.#draw());
     this.#more.onclick = () => this.loadMore();
-    this.view.body.append(this.#more);
+    this.view.list.after(this.#more);
   }
 
   async loadMore() {
@@ -69,31 +65,26 @@ class SavedList {
     this.#draw();
   }
 
-  /** @param {Replies.SavedItem} item */
-  #remove = (item) => this.#attempt(async () => {
-    await write('save', { user: this.board.user, ...targetOf(item), remove: true });
-    this.#items = this.#items.filter((each) => each !== item);
+  /** @type {(item: Replies.SavedItem, remove: boolean) => Promise<void>} */
+  #change = (item, remove) => this.#attempt(async () => {
+    await write('save', { user: this.board.user, ...targetOf(item), remove });
+    this.#removed[remove ? 'add' : 'delete'](item);
   });
-
-  /** @param {Post} post */
-  #open(post) {
-    const { board } = this;
-    this.view.dialog.close();
-    navigate(postAddress({ name: placeOf(post, board.user), post: place(post) }, (name) => board.exists(name)));
-  }
 
   /** @param {Replies.SavedItem} item */
   #row = (item) => {
-    const { board, board: { user: me } } = this;
-    const [{ post }, at] = [item, reminderTime(board, item)];
+    const { board } = this;
+    const [{ post }, at, isRemoved] = [item, reminderTime(board, item), this.#removed.has(item)];
     const draw = () => {
-      const remove = iconButton('unsave', () => this.#remove(item));
-      if (!post) return [element('p', { className: 'muted gone' }, say('unavailable')), remove];
-      const shown = preview(post, { me, open: () => this.#open(post), place: board.shown(placeOf(post, me)) });
+      const toggle = iconButton(isRemoved ? 'savePost' : 'unsave', () => this.#change(item, !isRemoved));
+      const shown = post ? this.view.preview(post) : element('p', { className: 'muted gone' }, say('unavailable'));
+      shown.classList.toggle('removed', isRemoved);
+      if (!post) return [shown, isRemoved ? '' : toggle];
       if (at) shown.append(element('span', { className: 'due' }, say('remindsAt', { time: inWords(at) })));
-      return [shown, element('div', {}, remove, iconButton('remind', () => askToRemind(board, post)))];
+      const remind = isRemoved ? '' : iconButton('remind', () => askToRemind(board, post));
+      return [shown, element('div', {}, toggle, remind)];
     };
-    return { key: savedKey(item), version: post ? previewKey(post, at) : '', draw };
+    return { key: savedKey(item), version: post ? previewKey(post, at, isRemoved) : `${isRemoved}`, draw };
   };
 
   #draw() {

@@ -1,12 +1,14 @@
 // @ts-check
 // The list of scheduled posts and reminders, and the dialogs that edit, send and cancel them.
 
+import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { writeOnce } from '../../api/write-once.js';
 import { copy, element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { listedName, withLines } from '../../model/files.js';
+import { nextWeekly } from '../../model/local-time.js';
 import { destinationOf } from '../../state/later.js';
 import { question } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
@@ -15,6 +17,8 @@ import { say } from './sentences.js';
 import { TimeFields, describeTime, refusal, textField } from './time-fields.js';
 
 const QUOTED_LENGTH = 200;
+/** The last line of a post's reminder. */
+const LINK_LINE = /\n?.*#\S+\/\d+$/;
 
 /** @typedef {import('../../state/store.js').Store} Store */
 /** @typedef {Replies.ScheduledPost} Entry */
@@ -29,12 +33,15 @@ const quoted = (entry) => beginning(textOf(entry), QUOTED_LENGTH);
 function edit({ user }, entry) {
   const { number, at, weekly: isWeekly, about, files = [] } = entry;
   const text = textField(textOf(entry));
-  const time = new TimeFields(new Date(at * 1000), { mayRepeat: !about && !files.length, isWeekly });
+  const isMoved = isWeekly && entry.stopped && at * 1000 <= Date.now(); // else the series would stay stopped
+  const due = new Date(at * 1000);
+  const time = new TimeFields(isMoved ? nextWeekly(due) : due,
+    { mayRepeat: !about && !files.length, isWeekly });
   const send = async () => {
     const message = withLines(text.input.value, files);
     if (!message.trim()) throw refusal('noText');
     // An unchanged time is not sent. It may be past, or belong to another time zone.
-    await writeOnce('reschedule', { user, number, message, ...(time.isChanged && time.read()) });
+    await writeOnce('reschedule', { user, number, message, ...((isMoved || time.isChanged) && time.read()) });
   };
   question({ title: sayCommon('edit'), details: [text.node, time.node], button: sayCommon('save'), send });
 }
@@ -57,8 +64,8 @@ const cancel = ({ user }, entry) => question({
   send: () => writeOnce('unschedule', { user, number: entry.number }),
 });
 
-/** @type {(board: Store, entry: Entry) => (Node | string)[]} */
-function draw(board, entry) {
+/** @type {(board: Store, entry: Entry, preview?: HTMLElement) => (Node | string)[]} */
+function draw(board, entry, preview) {
   const { number, dst, reply, at, weekly, files = [], stopped, problem, explanation } = entry;
   const [name, isReminder] = [destinationOf(entry), dst === board.user];
   const place = board.shown(name);
@@ -77,25 +84,48 @@ function draw(board, entry) {
     element('p', { className: stopped ? 'muted' : 'due' }, describeTime(at, weekly)),
     element('p', { className: 'error' },
       explanation ? say(stopped ? 'stopped' : 'skipped', { problem: explanation }) : ''),
-    element('p', { id: textId, className: 'waiting-text', dir: 'auto' }, textOf(entry)),
+    element('p', { id: textId, className: 'waiting-text', dir: 'auto' },
+      preview ? textOf(entry).replace(LINK_LINE, '') : textOf(entry)),
+    preview ?? '',
     element('p', { className: 'muted' }, files.map(listedName).join(', ')),
     element('div', { className: 'later-links' },
-      hasNoDestination ? copyButton : button('edit', sayCommon('edit'), edit),
+      hasNoDestination ? copyButton : button('edit', stopped ? say('resume') : sayCommon('edit'), edit),
       hasNoDestination || (isReminder && !stopped) ? '' : button('send', say('sendNow'), sendNow),
       button('cancel', say('cancel'), cancel)),
   ];
+}
+
+/** @param {Entry[]} entries Returns the saved posts that they remind of, by number. */
+async function readReminded(entries) {
+  /** @type {Map<number, Post | undefined>} */
+  const posts = new Map();
+  let missing = entries.flatMap(({ about }) => about?.number ?? []);
+  while (missing.length) {
+    const { saved } = await insist(() => read('saved', { before: Math.max(...missing) + 1 }));
+    for (const { number, post } of saved) posts.set(number, post);
+    missing = missing.filter((number) => number < (saved.at(-1)?.number ?? 0));
+  }
+  return posts;
 }
 
 /**
  * @param {Store} board
  * @param {string} [name] A conversation, to list only what is scheduled for it.
  */
-export function openScheduled(board, name) {
+export async function openScheduled(board, name) {
+  /** @type {Awaited<ReturnType<typeof readReminded>> | undefined} */
+  let reminded;
+  const listed = () => board.scheduled.filter((entry) => !name || destinationOf(entry) === name);
   const show = () => {
-    const rows = board.scheduled.filter((entry) => !name || destinationOf(entry) === name).map((entry) =>
-      ({ key: `${entry.number}`, version: JSON.stringify(entry), draw: () => draw(board, entry) }));
+    const rows = listed().map((entry) => {
+      const post = entry.about && reminded?.get(entry.about.number);
+      const version = JSON.stringify([entry, Boolean(post)]);
+      return { key: `${entry.number}`, version, draw: () => draw(board, entry, post && view.preview(post)) };
+    });
     view.show(rows, rows.length ? '' : say('noScheduled'));
   };
   const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show);
   show();
+  reminded = await readReminded(listed()).catch(ignoreRefusal);
+  if (view.dialog.open) show();
 }

@@ -33,6 +33,7 @@ export const say = sentenceTable({
   inThread: 'A thread in {place}',
   stopped: 'Not sent. {problem}',
   skipped: 'Skipped last time. {problem}',
+  resume: 'Edit and resume',
   sendNow: 'Send now',
   sendQuestion: 'Send this to {place} now?',
   staysWeekly: 'It will also be sent at its weekly time.',
