@@ -271,6 +271,20 @@ class LaterTests(BrowserCase):
         ana.wait_for_posts(["/remind me"])
         self.assertEqual(self.unread(), {"geral"})
 
+    def test_a_marked_reply_is_new_in_its_channel_until_its_thread_is_opened(self):
+        self.act("bia", "set", setting="finalidade", value="equipe")
+        self.act("bia", "publish", channel="geral", message="Or on Monday", reply=1)
+        ana, reply = self.ana(), "[data-key='post 2']"
+        ana.find(".thread-line.unread").click()
+        ana.press_action(ana.find(reply), "markUnread")
+        ana.find("#newest.held")
+        ana.find(".thread-line.unread").click()
+        ana.find(reply)
+        ana.expect(lambda: ana.run("return document.title")).not_to_contain("•")
+        ana.driver.back()
+        ana.wait_until_gone("#chain")
+        ana.expect(lambda: ana.first_visible("#newest.held, .thread-line.unread")).to_be_absent()
+
     def test_a_mark_as_unread_outlasts_a_reload_and_ends_with_an_opening_from_home(self):
         ana = self.ana()
         ana.install_fake_clock()

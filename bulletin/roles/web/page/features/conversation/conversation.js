@@ -183,6 +183,7 @@ export class Conversation {
     Object.assign(this.posts, { items, atStart, atEnd });
     Object.assign(this, { others, lines, isAtLink, isCopy: true, isOutdated: true });
     this.reading.line = line;
+    if (this.reading.isHeld) this.#keepUnread(); // a reply may have been marked in the thread
     this.counts?.takeOver(counts);
     this.#draw();
     this.log.restore(where);

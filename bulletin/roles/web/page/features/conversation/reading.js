@@ -59,7 +59,8 @@ export class Reading {
     this.chain = chain;
     this.isThreaded = isThreaded;
     const [held, position, heldChain] = JSON.parse(session.get(HOLD) ?? '[]');
-    if (held !== name) endHold();
+    // A marked reply may have been read in its thread since.
+    if (held !== name || (board.isLoaded && !board.unread.count(name))) endHold();
     else if (!chain || chain.seq === heldChain) this.#hold(position);
   }
 

@@ -113,12 +113,12 @@ async function readReminded(entries) {
  * @param {string} [name] A conversation, to list only what is scheduled for it.
  */
 export async function openScheduled(board, name) {
-  /** @type {Awaited<ReturnType<typeof readReminded>> | undefined} */
-  let reminded;
+  /** @type {Map<number, Post | undefined>} */
+  let reminded = new Map();
   const listed = () => board.scheduled.filter((entry) => !name || destinationOf(entry) === name);
   const show = () => {
     const rows = listed().map((entry) => {
-      const post = entry.about && reminded?.get(entry.about.number);
+      const post = entry.about && reminded.get(entry.about.number);
       const version = JSON.stringify([entry, Boolean(post)]);
       return { key: `${entry.number}`, version, draw: () => draw(board, entry, post && view.preview(post)) };
     });
@@ -126,6 +126,6 @@ export async function openScheduled(board, name) {
   };
   const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show);
   show();
-  reminded = await readReminded(listed()).catch(ignoreRefusal);
+  reminded = await readReminded(listed()).catch(ignoreRefusal) ?? reminded;
   if (view.dialog.open) show();
 }
