@@ -5,7 +5,7 @@ import { ANONYMOUS_USER } from './names/anonymous.js';
 export const PAGE = 80;
 const MOST = 320; // posts in the page at a time: more would make scrolling slow
 
-/** Whether it is a note to oneself that the board has delivered. A typed one mentions nobody. */
+/** @param {Post} post Whether it is a note to oneself that the board delivered. A typed one mentions nobody. */
 export const isReminder = ({ src, dst, mencoes: named }) => Boolean(src && src === dst && named?.includes(src));
 
 const isNew = (post, readTo, me) => readTo !== null && !post.imported && !post.em_massa && post.seq > readTo && ((post.src ?? post.user) !== me || isReminder(post));

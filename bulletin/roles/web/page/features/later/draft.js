@@ -30,7 +30,7 @@ import { TimeFields, inWords, refusal, textField } from './time-fields.js';
  * Removes what the board has now from the draft, unless the user has changed it meanwhile.
  * @param {Source} source
  * @param {import('../../state/writing/draft.js').Draft} sent
- * @param {Partial<typeof sent>} blank
+ * @param {Partial<import('../../state/writing/draft.js').Draft>} blank
  */
 function clear({ drafts, place, cleared }, sent, blank) {
   if (drafts.isLeft(place)) drafts.open(place); // a phone hid the page during the request

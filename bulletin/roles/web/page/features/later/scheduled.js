@@ -23,8 +23,11 @@ const LINK_LINE = /\n?.*#\S+\/\d+$/;
 /** @typedef {import('../../state/store.js').Store} Store */
 /** @typedef {Replies.ScheduledPost} Entry */
 
+/** @param {Entry} entry They lack their sizes, which nothing here shows. */
+const filesOf = ({ files = [] }) => /** @type {Attachment[]} */ (/** @type {unknown} */ (files));
+
 /** @param {Entry} entry */
-const textOf = ({ message, files }) => captionOf({ message, arquivos: files });
+const textOf = (entry) => captionOf({ message: entry.message, arquivos: filesOf(entry) });
 
 /** @param {Entry} entry */
 const quoted = (entry) => beginning(textOf(entry), QUOTED_LENGTH);
@@ -66,7 +69,7 @@ const cancel = ({ user }, entry) => question({
 
 /** @type {(board: Store, entry: Entry, preview?: HTMLElement) => (Node | string)[]} */
 function draw(board, entry, preview) {
-  const { number, dst, reply, at, weekly, files = [], stopped, problem, explanation } = entry;
+  const { number, dst, reply, at, weekly, stopped, problem, explanation } = entry;
   const [name, isReminder] = [destinationOf(entry), dst === board.user];
   const place = board.shown(name);
   const textId = `scheduled-${number}`;
@@ -87,7 +90,7 @@ function draw(board, entry, preview) {
     element('p', { id: textId, className: 'waiting-text', dir: 'auto' },
       preview ? textOf(entry).replace(LINK_LINE, '') : textOf(entry)),
     preview ?? '',
-    element('p', { className: 'muted' }, files.map(listedName).join(', ')),
+    element('p', { className: 'muted' }, filesOf(entry).map(listedName).join(', ')),
     element('div', { className: 'later-links' },
       hasNoDestination ? copyButton : button('edit', stopped ? say('resume') : sayCommon('edit'), edit),
       hasNoDestination || (isReminder && !stopped) ? '' : button('send', say('sendNow'), sendNow),
