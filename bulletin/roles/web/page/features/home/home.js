@@ -34,6 +34,7 @@ export class Home {
   #empty = element('div', { className: 'empty', hidden: true },
     icon(CHECK), element('h2'), element('p', { className: 'muted' }));
   #unfold = element('button', { type: 'button', id: 'home-anonymous', className: 'plain' }, say('anonymous'));
+  #columns = element('div', { className: 'columns' });
   #next = element('button', { type: 'button', id: 'home-next', hidden: true });
   /** Screens get projected, so each visit begins with the user's anonymous questions folded. */
   #showsAnonymous = false;
@@ -67,9 +68,9 @@ export class Home {
       part('reports-open').click();
     };
     this.later = new LaterLinks(this.board);
-    this.#node.append(this.#notice, this.later.node, this.#next, this.reports.node, this.#empty);
-    this.#node.append(element('div', { className: 'columns' },
-      ...[nodes.slice(0, 2), nodes.slice(2, 6), nodes.slice(6)].map((each) => element('div', {}, ...each))));
+    this.#node.append(this.#notice, this.later.node, this.#next, this.reports.node, this.#empty, this.#columns);
+    this.#columns.append(
+      ...[nodes.slice(0, 2), nodes.slice(2, 6), nodes.slice(6)].map((each) => element('div', {}, ...each)));
     part('home-open').append(element('span', { className: 'hash' }, icon(HOUSE)),
       element('span', { className: 'label' }, say('home')), this.#badge);
     this.#node.onkeydown = (event) => this.#step(event);
@@ -189,6 +190,8 @@ export class Home {
     this.sections.drafts.show(this.state.drafts.threads.map((thread) => draftRow(board, thread)));
     this.later.show();
     this.#drawChannels();
+    const isFilled = [...this.#columns.children].map((each) => each.querySelector('section:not([hidden])'));
+    this.#columns.classList.toggle('three', isFilled.every(Boolean));
     this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
     if (hadFocus && !this.#node.contains(document.activeElement)) this.#node.focus();
   };

@@ -34,10 +34,10 @@ export class Section {
    */
   show(rows, { first = 5, total = '', loadOlder } = {}) {
     const shown = rows.slice(0, first + this.extra);
-    this.node.hidden = !rows.length && !loadOlder;
-    this.#total.textContent = total || '';
+    patch(this.node, { hidden: !rows.length && !loadOlder });
+    patch(this.#total, { textContent: `${total || ''}` });
     arrange(this.#list, shown, newItem.bind(null, this.headingId), updateItem);
-    this.#more.hidden = shown.length === rows.length && !loadOlder;
+    patch(this.#more, { hidden: shown.length === rows.length && !loadOlder });
     this.#more.onclick = async () => {
       if (shown.length === rows.length) await loadOlder?.();
       this.extra += STEP;
@@ -57,11 +57,13 @@ export class Section {
  * @param {string} headingId
  * @param {import('./rows.js').Row} row
  */
-function newItem(headingId, { toggleResolved }) {
+function newItem(headingId, row) {
   const button = { type: 'button', className: 'plain icon', title: say('resolve') };
   // Tab skips headings, and Orca doesn't name the section around a link.
   const link = element('a', { 'aria-describedby': headingId });
-  return element('li', {}, link, toggleResolved ? element('button', button, icon(CHECK)) : '');
+  const item = element('li', {}, link, row.toggleResolved ? element('button', button, icon(CHECK)) : '');
+  updateItem(item, row); // now, so that the page changes only once for each row
+  return item;
 }
 
 /**
