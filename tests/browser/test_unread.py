@@ -100,6 +100,18 @@ class UnreadTests(BrowserCase):
         ana.run("list.querySelector('mark').scrollIntoView()")
         self.wait_for_unread("#geral", 0)
 
+    def test_mention_in_a_wide_table_is_read_only_when_its_column_was_seen(self):
+        ana, cells = self.ana, [f"column{number}" for number in range(40)]
+        rows = ([*cells, "who"], ["---"] * 41, [*cells, "@ana"])
+        self.page.write("channel", **self.bia, channel="prova")
+        self.publish("prova", ["1\n" + "\n".join(f"| {' | '.join(row)} |" for row in rows)])
+        self.wait_for_unread("#prova", 1)
+        self.go("#prova")
+        ana.find(".table mark")
+        ana.expect(lambda: self.unread("#prova")).to_remain(1)
+        ana.run("list.querySelector('.table').scrollLeft = 1e6")
+        self.wait_for_unread("#prova", 0)
+
     def test_skipped_posts_can_be_marked_as_unread_again(self):
         ana = self.ana
         self.page.write("channel", **self.bia, channel="prova")

@@ -71,7 +71,7 @@ export class Log {
         this.following = this.isAtEnd() || this.#hasStayedAtEnd();
         moved();
       });
-    }, { passive: true });
+    }, { passive: true, capture: true }); // scrolling a table sideways may bring a mention into view
     // The keyboard of a phone opens, a draft grows: the end stays in view.
     new ResizeObserver(() => {
       list.style.setProperty('--room', `${scroller.clientWidth}px`);
@@ -144,6 +144,7 @@ export class Log {
     const post = this.#posts().find((child) => child.dataset.key === key || child.collapsed?.includes(key));
     if (!post) return;
     this.following = false;
+    post.querySelector('.table mark')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     this.scroller.scrollTop += this.#top(post) - this.height() / 4;
     post.classList.add('found');
     post.focus({ preventScroll: true });
@@ -247,7 +248,9 @@ export class Log {
     const { top, bottom } = this.scroller.getBoundingClientRect();
     const shows = (node) => {
       const box = node.getBoundingClientRect();
-      return box.top >= top - 1 && box.top + Math.min(box.height, FIRST_LINE) <= bottom + 1;
+      const { left, right } = (node.closest('.table, pre') ?? post).getBoundingClientRect(); // these scroll sideways
+      const middle = box.left + box.width / 2;
+      return middle >= left && middle <= right && box.top >= top - 1 && box.top + Math.min(box.height, FIRST_LINE) <= bottom + 1;
     };
     const marks = [...post.querySelectorAll('.text mark')];
     return {
