@@ -22,3 +22,8 @@ test('an entry of an unknown kind names its setting', () => {
 test('a value that looks like a variant or a placeholder is shown as it is', () => {
   for (const valor of ['off', 'permanent', '{by}', '$&']) assert.ok(describe({ ajuste: 'nome', valor }).includes(`\u2068${valor}\u2069`), valor);
 });
+
+test("a space's channel is named by its titles, which only its members' pages know", () => {
+  const sentence = describe({ ajuste: 'topico', canal: '7A-chat', channel_title: 'Recreio', in_space: 'Turma' });
+  assert.ok(sentence.includes('#Recreio · Turma') && !sentence.includes('7A-chat'), sentence);
+});

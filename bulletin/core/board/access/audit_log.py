@@ -131,19 +131,29 @@ def audit_batch(settings: BoardSettings, actor: Actor, action: str, whom: str, c
     audit(settings, actor, action, "", whom, count)
 
 
-def space_titles(settings: BoardSettings, entries: Sequence[AuditEntry]) -> list[str]:
-    """Return the title of the space that each entry is about, or an empty string.
+def title_fields(settings: BoardSettings, entries: Sequence[AuditEntry]) -> list[dict[str, str]]:
+    """Return the fields that name each entry's space, or its channel in a space.
 
     :param entries: the newest entries, oldest first.
     """
     spaces, titles = settings.spaces, []
     former: dict[str, str] = {}  # A space may be gone, or have taken a deleted channel's name.
+    deleted: set[str] = set()  # Today's channel of such a name is another one.
     for entry in reversed(entries):
         name = entry.channel
+        if entry.action == REMOVED:
+            deleted.add(name)
         if entry.action in (TRASHED, REMOVED) and isinstance(entry.value, str):
             former[name] = entry.value
         title = former.get(name, spaces.space_label(name) if spaces.is_space(name) else "")
-        titles.append(title if entry.action in _SPACE_ACTIONS else "")
+        space = spaces.space_of(name)
+        if title and entry.action in _SPACE_ACTIONS:
+            titles.append({"space_title": title})
+        elif space and name not in deleted:
+            channel_title = settings.get(TITLE, name) or name
+            titles.append({"channel_title": channel_title, "in_space": spaces.space_label(space)})
+        else:
+            titles.append({})
         if entry.action == SPACE_CREATED:
             former[name] = ""
     return titles[::-1]

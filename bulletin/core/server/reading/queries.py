@@ -9,7 +9,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.access.anonymity import visible_mutes
-from bulletin.core.board.access.audit_log import space_titles
+from bulletin.core.board.access.audit_log import title_fields
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
 from bulletin.core.board.access.contact import channel_obstacle, is_approved
 from bulletin.core.board.access.guests import Sight
@@ -303,7 +303,7 @@ def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -
     if query.audit_log:
         check_administrator(board, request)
         entries = [entry for _, entry in sorted(board.settings.get_all(AUDIT_LOG).items())[-query.limit :]]
-        titled = zip(entries, space_titles(board.settings, entries), strict=True)
+        titled = zip(entries, title_fields(board.settings, entries), strict=True)
         return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, *each) for each in titled]})
     if query.channel:
         return _channel_settings(board, request, query)
@@ -311,9 +311,9 @@ def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -
 
 
 def _audit_entry(
-    board: StateMachine, request: Request, entry: AuditEntry, space_title: str
+    board: StateMachine, request: Request, entry: AuditEntry, titles: dict[str, str]
 ) -> dict[str, Any]:
-    """Return an entry of the audit log. It has a title only if the user can see that on the channel now.
+    """Return an entry of the audit log. Its value is a title only if the user can see that on the channel now.
 
     An earlier title may be from when the channel was private, or from a deleted channel of the same name.
     """
@@ -323,8 +323,7 @@ def _audit_entry(
             entry = entry._replace(value=True)
     elif entry.action in (TRASHED, REMOVED) and entry.value:
         entry = entry._replace(value=True)
-    fields = dict(zip(AUDIT_ENTRY_FIELDS, entry, strict=True))
-    return fields | {"space_title": space_title} if space_title else fields
+    return dict(zip(AUDIT_ENTRY_FIELDS, entry, strict=True)) | titles
 
 
 def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope, str]) -> dict[str, Any]:

@@ -66,6 +66,22 @@ class TitleTests(SetUpBoardTestCase):
         self.done("trash", **self.bia, channel="7A")
         self.assertEqual(titles(), [*trashed, ("removido", "7A"), ("lixeira", None)])
 
+    def test_entries_about_one_channel_of_a_space_have_both_titles(self):
+        def titles():
+            entries = self.done("settings", **self.ana, log=True)["settings"]["registro"]
+            topics = [each for each in entries if each["ajuste"] == "topico"]
+            return [(each.get("channel_title"), each.get("in_space")) for each in topics]
+
+        channels = [{"title": title, "kind": "chat"} for title in ("Aula", "Recreio")]
+        first, second = self.done("create_space", **self.bia, space="7A", channels=channels)["channels"]
+        self.done("channel", **self.bia, channel="p", private=True)
+        self.change(self.bia, "titulo", "Surpresa", channel="p")
+        for channel in (first, second, "p"):
+            self.change(self.bia, "topico", "Avisos", channel=channel)
+        self.assertEqual(titles(), [("Aula", "7A"), ("Recreio", "7A"), (None, None)])
+        self.done("trash", **self.bia, channel=second)
+        self.assertEqual(titles()[1], ("Recreio", "7A"))
+
     def test_title_of_a_private_channel_is_shown_only_to_its_readers(self):
         self.done("channel", **self.bia, channel="p", private=True)
         self.change(self.bia, "titulo", "Surpresa", channel="p")
