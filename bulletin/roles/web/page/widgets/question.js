@@ -46,6 +46,7 @@ export function question({ title, help = /** @type {string | Node} */ (''), user
       if (form.isConnected) dialog.close(); // else the dialog may hold another question by now
     } catch (error) {
       problem.textContent = reason(error);
+      problem.scrollIntoView({ block: 'nearest' }); // it may be behind the buttons
     } finally {
       answer.disabled = false;
       cancel.textContent = say('cancel');
