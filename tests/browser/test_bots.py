@@ -20,6 +20,7 @@ class BotTests(BrowserCase):
         program = SNIPPET_FILE.read_text().format(arguments=f'"{self.page.address}", token="{token}"')
         ana.expect(lambda: ana.find("#bots pre").get_property("textContent")).to_equal(program.strip())
         ana.find("#bots .rows button")
+        ana.find("#bots .secret .add button").click()
         ana.find("#bots header button").click()
 
         self.page.write("publish", token=token, channel="geral", message="oi")

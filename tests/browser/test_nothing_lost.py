@@ -5,7 +5,7 @@ from urllib.request import Request, urlopen
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.class_case import PHONE, ClassCase
-from tests.browser.gestures import click, fill
+from tests.browser.gestures import CONFIRM, click, fill
 
 LOSE_NEXT_REPLY = """
     const [send, operation] = [fetch, arguments[0]];
@@ -16,6 +16,7 @@ LOSE_NEXT_REPLY = """
         throw new TypeError('Failed to fetch');
     };
 """
+KEEP = "#discard-text .plain:not(.icon)"
 ESCAPE_AS_BACK = "addEventListener('keydown', (event) => event.stopImmediatePropagation(), true)"
 """Android's Back asks the browser to close a dialog, as Esc does, but the page sees no key."""
 
@@ -54,11 +55,39 @@ class NothingLostTests(ClassCase):
         self.assertEqual(self.secrets(marta), [url])
         request = Request(url, b'{"text": "Room 12 is booked"}', {"Content-Type": "application/json"})
         urlopen(request).close()
+        click(marta, "#settings header button", KEEP, "#search-open", KEEP)
+        marta.run("document.activeElement.blur()")  # Esc also closes a panel from outside
+        marta.press(Keys.ESCAPE)
+        click(marta, KEEP)
+        self.assertEqual(self.secrets(marta), [url])
+        click(marta, ".secret input")
+        marta.run("document.activeElement.select(); document.execCommand('copy')")  # as Ctrl+C does
         click(marta, "#settings header button")
         marta.expect(lambda: self.secrets(marta)).to_equal([])
 
         marta.menu_entry("#open-bots").click()
         self.page.write("updates", token=self.check_credentials(marta, "#bots", "add_bot"))
+        for close in (marta.driver.back, lambda: marta.press(Keys.ESCAPE)):
+            close()
+            click(marta, KEEP)
+        click(marta, "#bots header button")
+        marta.find(KEEP)
+        self.check_screen(marta, "uncopied-token")
+        click(marta, KEEP, "#bots .secret .add button", "#bots header button")
+        marta.wait_until_gone("#bots")
+
+    def test_the_buttons_of_a_long_question_are_on_a_small_screen(self):
+        marta = self.enter("marta", (360, 664), language="es")
+        click(marta, "#menu", "#new-channel", "#space-instead")
+        marta.find("#space-name")
+        script = """
+            const { x, y, width, height } = arguments[0].getBoundingClientRect();
+            return document.elementFromPoint(x + width / 2, y + height - 2) === arguments[0];
+        """
+        marta.expect(lambda: marta.run(script, marta.find(CONFIRM))).to_equal(True)
+        self.check_screen(marta, "long-question")
+        fill(marta, "#space-name", "Calculo", Keys.ENTER)
+        marta.expect(lambda: marta.run(script, marta.find("#question .error:not(:empty)"))).to_equal(True)
 
     def test_a_draft_in_an_archived_channel_can_be_read_and_discarded(self):
         bia = self.enter("bia", PHONE, language="es")
@@ -75,7 +104,7 @@ class NothingLostTests(ClassCase):
         self.act("marta", "set", channel="geral", setting="arquivado")
         bia.expect_value("#text").to_equal("")
 
-    def test_escape_and_any_number_of_backs_keep_a_pasted_list(self):
+    def test_escape_the_close_button_and_any_number_of_backs_keep_a_pasted_list(self):
         for user in ("caio", "duda"):
             self.page.write("login", user=user, password="segredo1")
         marta = self.enter("marta", PHONE)
@@ -84,7 +113,7 @@ class NothingLostTests(ClassCase):
         marta.expect(lambda: len(marta.find_all("#space .chips li"))).to_equal(2)
         click(marta, "#tab-links", "#tab-members", "#space-members-names")
         marta.press(Keys.ESCAPE)
-        click(marta, "#discard-text .plain:not(.icon)")
+        click(marta, KEEP, "#space > header button", KEEP)
         marta.run(ESCAPE_AS_BACK)
         for _ in range(6):
             marta.press(Keys.ESCAPE)

@@ -52,6 +52,7 @@ import { Store } from '../state/store.js';
 import { keepPositionsSaved } from '../state/unread/requests.js';
 import { isInBackground } from '../widgets/attention.js';
 import { boardName } from '../widgets/board-name.js';
+import { dismiss } from '../widgets/dismissal.js';
 import { retryFiles } from '../widgets/posts/pictures.js';
 import { reason } from '../widgets/question.js';
 import { toast } from '../widgets/toast.js';
@@ -233,7 +234,7 @@ export class Chat {
       else find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
     } else if (key === 'Escape') {
       const beside = document.querySelector('dialog.beside[open]');
-      if (beside) beside.close();
+      if (beside) dismiss(beside);
       else if (!this.sidebar.drawer(false)) {
         if (this.conversation?.chain) find('chain-back').click();
         else this.conversation?.toNewest();

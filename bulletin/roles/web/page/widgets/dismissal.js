@@ -1,5 +1,5 @@
 // @ts-check
-// Esc and Back close a dialog, but they ask first if that would drop a text that the user has written.
+// Esc, Back and × close a dialog, but ask first if that would drop a written text or an uncopied credential.
 
 import { element, find } from '../basics/dom.js';
 import { sentenceTable } from '../basics/sentence-table.js';
@@ -9,6 +9,8 @@ import { panel, showOnce } from './panel.js';
 const say = sentenceTable({
   title: 'Discard what you wrote?',
   keep: 'Keep writing',
+  uncopied: 'Close without copying?',
+  shownOnce: 'The new URL or token cannot be shown again.',
 });
 
 const RETYPED_LENGTH_MAX = 20; // a name or a number is not worth a question
@@ -21,7 +23,7 @@ const originals = new Map();
 const submitted = new WeakSet();
 
 /** @param {Element} dialog */
-export function hasUnsavedText(dialog) {
+function hasUnsavedText(dialog) {
   const isRefused = dialog.querySelector('.error:not(:empty)');
   const changed = [...originals.keys()]
     .filter((field) => dialog.contains(field) && (isRefused || !submitted.has(field.form)))
@@ -31,13 +33,23 @@ export function hasUnsavedText(dialog) {
     || changed.map(({ value }) => value).join('').length > RETYPED_LENGTH_MAX;
 }
 
+/** @param {Element} dialog */
+const hasUncopiedSecret = (dialog) => Boolean(dialog.querySelector('.secret.uncopied'));
+
+/** @param {Element} dialog */
+export const wouldLoseText = (dialog) => hasUncopiedSecret(dialog) || hasUnsavedText(dialog);
+
 /** @param {HTMLDialogElement} dialog Closes it, unless the user wants to keep its text. */
 export function dismiss(dialog) {
-  if (!hasUnsavedText(dialog)) return dialog.close();
+  if (!wouldLoseText(dialog)) return dialog.close();
   find('discard-text')?.remove(); // one Back may close both dialogs
-  const keep = element('button', { className: 'plain', onclick: () => asking.close() }, say('keep'));
-  const discard = element('button', { className: 'danger' }, sayCommon('discard'));
-  const asking = panel('discard-text', say('title'), element('footer', { className: 'answers' }, keep, discard));
+  const [title, help, stay, leave] = hasUncopiedSecret(dialog)
+    ? [say('uncopied'), say('shownOnce'), sayCommon('cancel'), sayCommon('close')]
+    : [say('title'), '', say('keep'), sayCommon('discard')];
+  const keep = element('button', { className: 'plain', onclick: () => asking.close() }, stay);
+  const discard = element('button', { className: 'danger' }, leave);
+  const asking = panel('discard-text', title, element('p', { className: 'muted' }, help),
+    element('footer', { className: 'answers' }, keep, discard));
   discard.onclick = () => {
     asking.close();
     dialog.close();
@@ -58,7 +70,13 @@ export function guardTypedText() {
     const isProse = ['text', 'textarea'].includes(field.type) && !field.autocomplete.includes('password');
     if (isProse && field.matches('dialog form *') && !originals.has(field)) originals.set(field, field.value);
   });
-  addEventListener('submit', ({ target }) => submitted.add(/** @type {HTMLFormElement} */ (target)), true);
+  addEventListener('submit', (event) => {
+    const form = /** @type {HTMLFormElement} */ (event.target);
+    submitted.add(form);
+    if (form.method !== 'dialog') return;
+    event.preventDefault(); // it is the × of a dialog in index.html
+    dismiss(/** @type {HTMLDialogElement} */ (form.closest('dialog')));
+  }, true);
   addEventListener('input', ({ target }) => submitted.delete(/** @type {HTMLInputElement} */ (target).form));
   /** @type {HTMLDialogElement | null} The browser is closing it, although it has unsaved text. */
   let forced = null;
@@ -77,7 +95,7 @@ export function guardTypedText() {
   // Android's Back sends no key. Between two taps, the page may prevent only one `cancel`.
   addEventListener('cancel', (event) => {
     const { target: dialog } = event;
-    if (!(dialog instanceof HTMLDialogElement) || !hasUnsavedText(dialog)) return;
+    if (!(dialog instanceof HTMLDialogElement) || !wouldLoseText(dialog)) return;
     event.preventDefault();
     if (event.cancelable) dismiss(dialog);
     else forced = dialog;

@@ -2,7 +2,7 @@
 // The keys that work alike everywhere: typing goes to the nearest field, and arrows move through lists.
 
 import { itemForKey } from './arrows.js';
-import { dismiss, hasUnsavedText } from './dismissal.js';
+import { dismiss, wouldLoseText } from './dismissal.js';
 
 const TAKES_TEXT = 'input:not([type=checkbox], [type=radio]), textarea, select, video, audio';
 const LIST_ITEMS = 'input[type=search], li > :is(a, button):first-child, .entries button, .option';
@@ -76,7 +76,7 @@ export function startKeyboard(composer) {
     const dialog = target.closest('dialog');
     // A search field would take the first Escape for itself, and only modal dialogs close on it by default.
     if (event.key === 'Escape' && dialog
-      && (target.matches('[type=search]') || dialog.matches('.beside') || hasUnsavedText(dialog))) {
+      && (target.matches('[type=search]') || dialog.matches('.beside') || wouldLoseText(dialog))) {
       event.preventDefault();
       return dismiss(dialog);
     }

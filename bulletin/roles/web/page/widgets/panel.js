@@ -4,6 +4,11 @@
 import { CLOSE, element, icon } from '../basics/dom.js';
 import { say } from '../basics/sentences.js';
 
+/** @param {HTMLDialogElement} dialog Closes it, unless dismissal.js has a question first. */
+function requestClose(dialog) {
+  if (dialog.dispatchEvent(new Event('cancel', { cancelable: true }))) dialog.close();
+}
+
 /**
  * Adds such a dialog to the page, closed.
  * @param {string} id
@@ -12,7 +17,7 @@ import { say } from '../basics/sentences.js';
  * @returns {HTMLDialogElement}
  */
 export function panel(id, title, ...content) {
-  const close = element('button', { type: 'button', className: 'plain icon', title: say('close'), 'aria-label': say('close'), onclick: () => dialog.close() }, icon(CLOSE));
+  const close = element('button', { type: 'button', className: 'plain icon', title: say('close'), 'aria-label': say('close'), onclick: () => requestClose(dialog) }, icon(CLOSE));
   const dialog = element('dialog', { id, className: 'panel', 'aria-labelledby': `${id}-title` },
     element('header', {}, element('h2', { id: `${id}-title` }, title), close), ...content);
   document.body.append(dialog);
@@ -23,8 +28,7 @@ export function panel(id, title, ...content) {
 export function showOnce(dialog) {
   dialog.onclick = ({ target, offsetX: x, offsetY: y }) => {
     const isOutside = x < 0 || y < 0 || x > dialog.offsetWidth || y > dialog.offsetHeight;
-    if (target !== dialog || !isOutside) return;
-    if (dialog.dispatchEvent(new Event('cancel', { cancelable: true }))) dialog.close(); // see dismissal.js
+    if (target === dialog && isOutside) requestClose(dialog);
   };
   dialog.onclose = () => dialog.remove();
   document.body.append(dialog);
@@ -35,7 +39,9 @@ export function showOnce(dialog) {
 export function showBeside(dialog) {
   const hasRoom = matchMedia('(min-width: 70rem)');
   for (const other of document.querySelectorAll('dialog')) {
-    if (other !== dialog && other.matches('.beside')) other.close();
+    if (other === dialog || !other.matches('.beside[open]')) continue;
+    requestClose(other);
+    if (other.open) return;
   }
   if (dialog.open) return;
   dialog.classList.toggle('beside', hasRoom.matches);

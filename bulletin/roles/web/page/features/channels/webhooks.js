@@ -75,8 +75,10 @@ export class Webhooks {
   }
 
   #showUrls() {
-    const here = [...this.#urls.values()].filter(({ channel }) => channel === this.#channel);
-    this.#secret.replaceChildren(...here.map(({ box }) => box));
+    const urls = [...this.#urls.values()];
+    // Those of other channels stay in the dialog, so that closing it asks about them too.
+    for (const { channel, box } of urls) box.hidden = channel !== this.#channel;
+    this.#secret.replaceChildren(...urls.map(({ box }) => box));
   }
 
   /** @param {() => Promise<void>} job */
