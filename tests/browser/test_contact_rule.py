@@ -57,7 +57,9 @@ class ContactRuleTests(BrowserCase):
         pupil.find("#new-message header button").click()
         pupil.find("#filter").send_keys("@")
         found = "return [...document.querySelectorAll('#people li')].map(row => row.dataset.key)"
-        pupil.expect(lambda: pupil.run(found)).to_equal(["@bia", "@caio", "@prof"])  # bia: an old message
+        pupil.expect(lambda: pupil.run(found)).to_equal(
+            ["@bia", "@caio", "@prof", "@ana"]
+        )  # bia: an old message
         pupil.find("#filter").clear()
         write("set_roles", **prof, space="turma", members=["bia"])
         pupil.wait_until_gone("#contact-notice")

@@ -121,7 +121,8 @@ class DailyUseTests(BrowserCase):
         marta.press(Keys.ENTER)
         marta.expect_text("#home-mentions .context").to_contain("chapter 4")
         self.check_screen(marta, "home")
-        marta.press(Keys.END, Keys.ENTER)
+        self.reach("#home-mentions a", Keys.ARROW_DOWN)
+        marta.press(Keys.ENTER)
         marta.find(".post.found")
         marta.expect_text("#home-open .count").to_equal("2")  # an announcement and a private message
         marta.find("[href='#@sam'] .draft")

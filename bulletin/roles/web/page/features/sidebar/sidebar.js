@@ -193,7 +193,7 @@ export class Sidebar {
       const [name, isGroup, isCurrent] = [key.slice(1), board.isGroup(key), key === current];
       const isChannel = key[0] === '#' && !isGroup;
       const shown = key === `@${board.user}` ? sayOfSidebar('notes') : titleOf(key).slice(isChannel ? 1 : 0);
-      const here = key[0] === '@' && board.isHere(name);
+      const here = key[0] === '@' && name !== board.user && board.isHere(name);
       const archived = key[0] === '#' && board.archived.has(name);
       const muted = isChannel && board.isMuted(name);
       const kinds = isChannel ? showSign(face, board, name) : [];
