@@ -64,15 +64,22 @@ def implied_generation(board: BoardState, user: str, conversation: str, seq: int
     return stored.generation + (may_lower and seq < stored.seq)
 
 
-def forget_thread_positions(settings: BoardSettings, user: str, above: Mapping[str, int]) -> None:
-    """Remove the positions that would keep posts read which the user has marked as unread.
+def covering_thread_positions(settings: BoardSettings, user: str, above: Mapping[str, int]) -> list[str]:
+    """Return the keys of the positions that would keep posts read which the user has marked as unread.
 
     :param above: the last post that stays read, by channel.
     """
+    keys = []
     for key, seq in sorted(thread_values(settings, THREAD_READ, user).items()):
         channel = split_post_key(key)[0]
         if seq > above.get(channel, seq) and not settings.get(THREADED, channel):
-            settings.set(THREAD_READ, user, key, None)
+            keys.append(key)
+    return keys
+
+
+def forget_thread_positions(settings: BoardSettings, user: str, above: Mapping[str, int]) -> None:
+    for key in covering_thread_positions(settings, user, above):
+        settings.set(THREAD_READ, user, key, None)
 
 
 def _capped(board: BoardState, user: str, name: str, seq: int) -> int:

@@ -11,7 +11,7 @@ from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.attention import Viewer
 from bulletin.core.board.handlers.arrivals import arrivals_in, newcomer_backlog, starting_position
 from bulletin.core.board.handlers.imports import last_imported_seq
-from bulletin.core.board.handlers.read_positions import Position
+from bulletin.core.board.handlers.read_positions import Position, covering_thread_positions
 from bulletin.core.board.handlers.threads import THREAD_LIST, has_thread_marks, thread_value, thread_values
 from bulletin.core.board.model import StreamHead, StreamKind, post_key, split_post_key
 from bulletin.core.board.post_completion import complete_post
@@ -234,13 +234,23 @@ def _read_seqs(board: StateMachine, user: str) -> dict[str, int]:
 def _merge_positions(
     board: StateMachine, user: str, sent: str
 ) -> tuple[dict[str, Position], dict[tuple[int, int], int]]:
-    """Return the higher of the stored and the sent positions: by conversation, and by stream and root."""
-    positions = _positions(board, user)
-    threads = {(number, root): seq for number, root, seq in _thread_values(board, THREAD_READ, user)}
-    for root, generation, seq, name in POSITION_LINE.findall(sent):
+    """Return the higher of the stored and the sent positions: by conversation, and by stream and root.
+
+    A sent mark as unread hides the stored positions that saving it will remove.
+    """
+    positions, lines, lowered = _positions(board, user), POSITION_LINE.findall(sent), {}
+    for root, generation, seq, name in lines:
         if root == "-":
-            positions[name] = max(Position(int(generation), int(seq)), positions.get(name, Position(0, 0)))
-        elif (head := board.head(StreamKind.CHANNEL, name)) and int(root) <= head.seq:
+            known = positions.get(name, Position(0, 0))
+            positions[name] = max(Position(int(generation), int(seq)), known)
+            if int(generation) > known.generation:
+                lowered[name] = int(seq)
+    threads = {(number, root): seq for number, root, seq in _thread_values(board, THREAD_READ, user)}
+    for key in covering_thread_positions(board.settings, user, lowered) if lowered else ():
+        channel, covering = split_post_key(key)
+        del threads[board.streams.by_name[channel].number, covering]
+    for root, generation, seq, name in lines:
+        if root != "-" and (head := board.head(StreamKind.CHANNEL, name)) and int(root) <= head.seq:
             thread = head.number, int(root)
             lowest = 0 if int(generation) else threads.get(thread, 0)  # 0 if it was marked as unread
             threads[thread] = max(min(int(seq), head.seq), lowest)

@@ -69,6 +69,18 @@ class PositionTests(UnreadTestCase):
         self.done("mark_thread", **self.bia, channel="geral", thread=1, seq=0)
         self.assertEqual(self.unread(self.bia), [1, 2])
 
+    def test_unsaved_mark_counts_as_it_will_once_it_is_saved(self):
+        self.fill(5)
+        for thread, seq in (0, 4), (5, 5):
+            self.done("mark_thread", **self.bia, channel="geral", thread=thread, seq=seq)
+        self.assertEqual(self.unread(self.bia, positions="- 0 1 geral"), [])
+        self.assertEqual(self.unread(self.bia, positions="- 1 1 geral"), [2, 3, 4, 5])
+        self.assertEqual(self.unread(self.bia, positions="0 0 2 geral\n- 1 1 geral"), [3, 4, 5])
+        self.save(1, generation=1)
+        self.assertEqual(self.unread(self.bia), [2, 3, 4, 5])
+        self.done("mark_thread", **self.bia, channel="geral", thread=0, seq=3)
+        self.assertEqual(self.unread(self.bia, positions="- 1 1 geral"), [4, 5])
+
     def test_starting_position_is_where_the_user_joined(self):
         self.done("channel", **self.ana, channel="avisos", announcements=True)
         self.fill(7, "avisos")
