@@ -189,7 +189,7 @@ class TeamTests(BrowserCase):
         ana.expect(lambda: ana.post_actions(ana.find(".post"))).to_contain("pin")
         self.check_screen(ana, "team-threads")
 
-    def test_on_any_board_a_thread_is_read_once_and_home_admits_unread_channels(self):
+    def test_on_any_board_a_thread_is_read_once_and_home_lists_unread_channels(self):
         self.administer(setting="finalidade", value=None)
         root = self.say("bia", "root")
         for number in range(5):
@@ -198,11 +198,11 @@ class TeamTests(BrowserCase):
         ana = self.ana("/#geral/1/replies")
         ana.expect_text("#channels .count").to_equal("1")
         ana.find("#home-open").click()
-        heading = ana.find("#home .empty h2").text
+        wait_for_texts(ana, UNREAD_CHANNELS, ["#geral"])
         self.check_screen(ana, "home-with-unread-channels")
         ana.driver.refresh()
         ana.expect_text("#channels .count").to_equal("1")
         ana.find("#channels a").click()
         ana.wait_for_posts(["reply 4", "unrelated"])
         ana.find("#home-open").click()
-        ana.expect(lambda: ana.find("#home .empty h2").text != heading).to_be_true()
+        ana.find("#home .empty h2")
