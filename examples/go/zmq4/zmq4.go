@@ -8,6 +8,7 @@ import "C"
 
 import (
 	"errors"
+	"syscall"
 	"time"
 	"unsafe"
 )
@@ -82,8 +83,12 @@ func (s *Socket) RecvMessageBytes(_ int) (frames [][]byte, err error) {
 	var message C.zmq_msg_t
 	for more := true; more; more = C.zmq_msg_more(&message) == 1 {
 		C.zmq_msg_init(&message)
-		if n := C.zmq_msg_recv(&message, s.handle, 0); n < 0 {
-			return nil, fault(n)
+		n, errno := C.zmq_msg_recv(&message, s.handle, 0)
+		for n < 0 && errno == syscall.EINTR { // Go's scheduler sends signals, which must not count as a timeout
+			n, errno = C.zmq_msg_recv(&message, s.handle, 0)
+		}
+		if n < 0 {
+			return nil, errno
 		}
 		frames = append(frames, C.GoBytes(C.zmq_msg_data(&message), C.int(C.zmq_msg_size(&message))))
 	}
