@@ -198,10 +198,8 @@ class RefusalTests(LaterCase):
         self.change("removido", **HERE)
         self.done("channel", **self.ana, **HERE)
         self.skip_to(self.now + HOUR)
-        for service in "send_scheduled", "reschedule":
-            self.assertEqual(
-                self.reason(service, **self.bia, number=number, at=self.now + 5), "canal_apagado"
-            )
+        for service, fields in ("send_scheduled", {}), ("reschedule", {"at": self.now + 5}):
+            self.assertEqual(self.reason(service, **self.bia, number=number, **fields), "canal_apagado")
         self.assertEqual((self.posts(), len(self.notes(self.bia))), ([], 1))
 
     def test_problem_names_either_a_reason_or_a_code(self):
