@@ -51,10 +51,7 @@ func (s *Socket) SetTcpKeepaliveIntvl(n int) error {
 func (s *Socket) SetTcpKeepaliveCnt(n int) error { return s.option(C.ZMQ_TCP_KEEPALIVE_CNT, C.int(n)) }
 
 func (s *Socket) SetImmediate(on bool) error {
-	if on {
-		return s.option(C.ZMQ_IMMEDIATE, 1)
-	}
-	return s.option(C.ZMQ_IMMEDIATE, 0)
+	return s.option(C.ZMQ_IMMEDIATE, map[bool]C.int{false: 0, true: 1}[on])
 }
 
 func (s *Socket) text(do func(*C.char) C.int, text string) error {
@@ -83,12 +80,10 @@ func (s *Socket) RecvMessageBytes(_ int) (frames [][]byte, err error) {
 	var message C.zmq_msg_t
 	for more := true; more; more = C.zmq_msg_more(&message) == 1 {
 		C.zmq_msg_init(&message)
-		n, errno := C.zmq_msg_recv(&message, s.handle, 0)
-		for n < 0 && errno == syscall.EINTR { // Go's scheduler sends signals, which must not count as a timeout
-			n, errno = C.zmq_msg_recv(&message, s.handle, 0)
-		}
-		if n < 0 {
-			return nil, errno
+		for n, errno := C.zmq_msg_recv(&message, s.handle, 0); n < 0; n, errno = C.zmq_msg_recv(&message, s.handle, 0) {
+			if errno != syscall.EINTR { // Go's scheduler sends signals, which must not count as a timeout
+				return nil, errno
+			}
 		}
 		frames = append(frames, C.GoBytes(C.zmq_msg_data(&message), C.int(C.zmq_msg_size(&message))))
 	}
