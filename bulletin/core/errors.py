@@ -518,6 +518,10 @@ class Reason(Enum):
         N_("The clocks skip that time when summer time begins. Choose another one."),
     )
     TIME_TOO_FAR = ("hora_distante", N_("That time is more than a year away. Choose an earlier one."))
+    TIME_AFTER_GUEST_END = (
+        "hora_apos_visita",
+        N_("Your access as a guest ends before that time. Choose an earlier one."),
+    )
     UNKNOWN_TIME_ZONE = ("fuso", N_("This time zone is unknown. Give a name such as America/Sao_Paulo."))
     ONE_DESTINATION = ("um_destino", N_("The request names both a channel and a recipient. Give only one."))
     WEEKLY_ATTACHMENTS = (

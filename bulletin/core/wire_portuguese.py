@@ -234,6 +234,7 @@ WIRE_PORTUGUESE: Final = {
     "You have used up your share of this limit of the board. Ask the board's administrator to raise it.": 'A sua cota deste limite do mural acabou. Peça a quem administra o mural que a aumente.',
     'You were removed from this board. If that is a mistake, ask an administrator to restore you.': 'Sua conta foi removida deste mural. Se foi um engano, peça a quem o administra que a restaure.',
     "You were removed from this space, so you can't join by link. Ask a moderator to add you.": 'Sua conta foi removida deste espaço e não volta por link. Peça a um moderador que a adicione.',
+    'Your access as a guest ends before that time. Choose an earlier one.': 'Seu acesso como visitante termina antes desse horário. Escolha um mais cedo.',
     'Your access as a guest has ended. Ask an administrator to extend it.': 'Seu acesso como visitante terminou. Peça a um administrador que o prorrogue.',
     'Your account has no e-mail address. Add one first.': 'Sua conta não tem endereço de e-mail. Adicione um primeiro.',
     'Your password was changed or your logins were ended, so check that you wrote this post.': 'Sua senha foi trocada ou seus logins foram encerrados, então confira se foi você quem escreveu esta mensagem.',

@@ -165,5 +165,7 @@ class Gate:
     """Removing or demoting somebody else, also by moving a channel, revokes their webhooks there."""
     MENTIONS_FOLLOW_LINKS: Final = 15
     """For mentions, a link ends where the page ends it, and not only at the next space."""
+    CHANNELS_ENROL_IN_BATCHES: Final = 15
+    """``set_roles`` also adds members to a channel that is in no space."""
     GUESTS: Final = 15
     """On a team's board, a space's link creates guests, and a new join rule must say whom it admits."""

@@ -5,13 +5,13 @@ from typing import Annotated, Any, Final
 
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import KIB
+from bulletin.core.limits import CLOCK_MAX, KIB
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Reply
 from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true, number_field
 from bulletin.core.operations.table import Query, operation
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import FLAG, Field, list_of, object_of, of_type, string, to_fields
+from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, object_of, of_type, string, to_fields
 
 LISTENERS_MAX: Final = 5000
 """The maximum number of listeners in one request."""
@@ -77,6 +77,7 @@ class Changes(Reply):
     :param is_complete: false if the request had no cursor, or its changes are no longer known. There are no events then.
     :param online: the users for whom the request's ``online`` has asked.
     :param guests: the positions of the listeners who are guests. They must not be told who is online.
+    :param cursor_clock: for a request with listeners, the board's Lamport clock at the cursor.
     """
 
     cursor: Annotated[str, Field("cursor", string, "", always=True)]
@@ -88,6 +89,7 @@ class Changes(Reply):
     ]
     online: Annotated[tuple[str, ...], Field("online", list_of(string), (), pack=list)] = ()
     guests: Annotated[tuple[int, ...], Field("guests", _positions, ())] = ()
+    cursor_clock: Annotated[int | None, Field("cursor_clock", Integer(0, CLOCK_MAX), None)] = None
 
     @property
     def has_member(self) -> bool:

@@ -215,7 +215,7 @@ class UnschedulePost(Write):
 @operation("enviar agendada", "send_scheduled", result=Posted, budget=budgets.WRITE, first_level=26)
 @value
 class SendScheduled(Write):
-    """A request to send a scheduled post now, even a stopped one. A weekly one keeps its next time."""
+    """A request to send a scheduled post now, even a stopped one. A weekly one then goes on."""
 
     user: Annotated[str, USER]
     number: Annotated[int, _NUMBER]
@@ -241,7 +241,9 @@ class ListSaved(Query):
     """A request for the user's saved posts with their texts, the latest saved first.
 
     :param before: the ``number`` of the previous page's last item.
+    :param only_reminded: whether to leave out the posts that have no reminder.
     """
 
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = LIMIT.default
+    only_reminded: Annotated[bool, Field("com_lembrete reminded", is_true, default=False)] = False

@@ -114,6 +114,7 @@ class People(Reply):
     :param unverified: for administrators, those whom the provider's name claim does not identify.
     :param claimed: for administrators, those whom it identifies by another name than their user name.
     :param sso_only: for administrators, those who have no usable password despite ``has_password``.
+    :param guest_channels: for administrators who ask about one guest, the channels that the guest can read.
     """
 
     people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
@@ -121,6 +122,7 @@ class People(Reply):
     unverified: Annotated[tuple[str, ...], Field("unverified", list_of(validation.name), ())] = ()
     claimed: Annotated[tuple[ClaimedName, ...], objects_field("claimed", ClaimedName, default=())] = ()
     sso_only: Annotated[tuple[str, ...], Field("sso_only", list_of(validation.name), ())] = ()
+    guest_channels: Annotated[tuple[str, ...], Field("guest_channels", list_of(validation.name), ())] = ()
 
 
 @value
@@ -141,7 +143,7 @@ class PostsDeleted(Reply):
 
 @value
 class GuestTerms:
-    """What a link gives the guests that it creates. A link without these creates members.
+    """The access of the guests that a link creates. A link without these terms creates members.
 
     :param channels: all that they can read.
     :param until: when their access ends, in seconds since the epoch; or 0.

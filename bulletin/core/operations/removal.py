@@ -46,7 +46,8 @@ class RemovalPreview(Reply):
 class PreviewRemoval(Query):
     """A request for the effects of removing people from a channel or a space, or from the board if ``channel`` is empty.
 
-    :param role: the role that they would get in ``channel`` instead of being removed.
+    :param role: the role that they would get in ``channel`` instead of being removed. Without a channel, any role
+        stands for the dismissal of administrators.
     """
 
     user: Annotated[str, OPTIONAL_USER]

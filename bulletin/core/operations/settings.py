@@ -11,6 +11,7 @@ from bulletin.core.board.handlers.read_positions import GENERATION_MAX
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.setting_rules import TRUE, Key, Scope
 from bulletin.core.board.settings import (
+    ADMINISTRATOR,
     ARCHIVED,
     BANNED,
     BOARD_NAME,
@@ -122,7 +123,7 @@ def _read_set(fields: Fields) -> "SetSetting":
         which = WHICH.read(fields) or WHICH.refuse_missing(fields)
     elif what == DISPLAY_NAME:
         which = WHICH.read(fields)
-    keeps_webhooks = what in (BANNED, ROLE, SPACE) and KEEP_WEBHOOKS.read(fields)
+    keeps_webhooks = what in (ADMINISTRATOR, BANNED, ROLE, SPACE) and KEEP_WEBHOOKS.read(fields)
     only_higher = what in (READ_POSITION, ROLE, MUTED) and raw is not None and ONLY_HIGHER.read(fields)
     generation = _GENERATION.read(fields) if what == READ_POSITION else None
     whole_space = what == ARCHIVED and _WHOLE_SPACE.read(fields)

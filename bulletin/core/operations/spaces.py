@@ -194,6 +194,8 @@ class AddSpaceChannel(Write):
 class SetRoles(Write):
     """A request to change up to 500 roles in a space, all or none, apart from those ``left_out``.
 
+    From level 26, a channel that is in no space takes ``members``, who keep any higher role.
+
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
     :param keeps_webhooks: whether the webhooks that the removed and demoted users have created in the space stay.

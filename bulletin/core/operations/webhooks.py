@@ -28,6 +28,7 @@ from bulletin.core.operations.request_fields import (
     OPTIONAL_CHANNEL,
     OPTIONAL_USER,
     USER,
+    is_true,
 )
 from bulletin.core.operations.table import (
     Query,
@@ -114,10 +115,14 @@ class RevokeWebhook(Write):
 @operation("ver gancho", "check_webhook", result=Noted, budget=budgets.LOOKUP, safe=False)
 @value
 class CheckWebhook(Query):
-    """A request to check that a key is that of a channel's webhook, or a login's token. It needs no login."""
+    """A request to check that a key is that of a channel's webhook, or a login's token. It needs no login.
+
+    :param may_post: also check that the webhook may post now.
+    """
 
     channel: Annotated[str, CHANNEL]
     key: Annotated[str, Field("chave key", validation.secret)]
+    may_post: Annotated[bool, Field("pode_publicar may_post", is_true, default=False)] = False
 
 
 @operation("publicar por gancho", "hook", result=Posted, budget=budgets.WRITE, by_webhook=True)

@@ -250,7 +250,8 @@ declare namespace Requests {
   type CheckWebhook =
     & May<'leitura', 'linearizavel' | 'local'>
     & Must<'canal' | 'channel' | 'name', string>
-    & Must<'chave' | 'key', string>;
+    & Must<'chave' | 'key', string>
+    & May<'pode_publicar' | 'may_post', boolean>;
   type CloseMatches =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -707,7 +708,8 @@ declare namespace Requests {
   type Saved =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'antes' | 'before', number>
-    & May<'limite' | 'limit', number>;
+    & May<'limite' | 'limit', number>
+    & May<'com_lembrete' | 'reminded', boolean>;
   type Schedule =
     & May<'user', string>
     & May<'canal' | 'channel' | 'name', string>
@@ -1062,6 +1064,7 @@ declare namespace Replies {
     deliveries: Delivery[];
     online?: string[];
     guests?: number[];
+    cursor_clock?: number;
   }
   interface ChannelCreated {
     existente: boolean;
@@ -1362,6 +1365,7 @@ declare namespace Replies {
     unverified?: string[];
     claimed?: ClaimedName[];
     sso_only?: string[];
+    guest_channels?: string[];
   }
   interface PeopleFound {
     people: Profile[];
@@ -2265,6 +2269,7 @@ type ErrorReason =
   | 'hora_passada'
   | 'hora_inexistente'
   | 'hora_distante'
+  | 'hora_apos_visita'
   | 'fuso'
   | 'um_destino'
   | 'semanal_com_arquivos'

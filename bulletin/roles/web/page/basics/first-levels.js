@@ -3,6 +3,7 @@
 
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
+  CHANNELS_ENROL_IN_BATCHES: 26,
   GUEST: 26,
   LONGER_MUTES_KEPT: 26,
   STARRED_CHANNEL: 26,
