@@ -42,7 +42,7 @@ def check_command(board: BoardState, command: Command, payload: Any, actor: Acto
     target, code = rule.applies_to, None
     # Without restrictions, everybody may do everything. A login is how a user gets authenticated.
     if (auth or settings.has_restrictions) and type(payload) not in _LOGINS:
-        code = _user_refusal(settings, command, actor)
+        code = _user_refusal(settings, command, payload, actor)
     if code is not None and (not target.before_user or _is_stranger(settings, actor)):
         raise Refusal(code, "user")
     findings = actor.findings
@@ -88,11 +88,14 @@ def _is_overtaken_by_deletion(settings: BoardSettings, command: Command, payload
     )
 
 
-def _user_refusal(settings: BoardSettings, command: Command, actor: Actor) -> Code | None:
+def _user_refusal(settings: BoardSettings, command: Command, payload: Any, actor: Actor) -> Code | None:
     rule = COMMAND_RULES[command.kind]
     code = check_permission(settings, rule, actor.user, actor.auth, command.target, command.time)
     if code is None:
         return Code.MUTED if actor.auth is _WEBHOOK and _is_creator_muted(settings, command) else None
+    is_in_inbox = rule.applies_to is POST and stream_kind_of(payload) is StreamKind.INBOX
+    if code is Code.FORBIDDEN and is_in_inbox and actor.user in settings.guests.names:
+        return None  # An inbox has no roles. `_is_others_private_message` guards it instead.
     return None if code in (Code.MUTED, Code.FORBIDDEN) and posts.deletes_own_post(actor, command) else code
 
 

@@ -1,13 +1,13 @@
 """Whom a guest sees, and which links create guests.
 
 A *guest* reads only the channels in which they have a role (:func:`~bulletin.core.board.access.permissions.may_read`).
-They *see* the administrators, and whoever can read one of those channels. A member sees everybody.
+They *see* the administrators, and the readers of those channels. A member sees everybody.
 :mod:`bulletin.core.board.guest_checks` applies the rules to commands.
 """
 
 from collections.abc import Iterable, Set as AbstractSet
 
-from bulletin.core.board.access.permissions import is_private
+from bulletin.core.board.access.permissions import is_private, needs_role
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.setting_values import GuestInvitation
@@ -67,6 +67,18 @@ class Sight:
         if not self.is_limited:
             return frozenset()
         return (self._guests if self._has_members else set(everybody)) - self._near
+
+
+def stored_mentions(settings: BoardSettings, channel: str, mentioned: Iterable[str]) -> tuple[str, ...]:
+    """Return the mentions that a post keeps. In a channel with guests, these are only its readers.
+
+    Otherwise a guest could turn anybody's display name into their user name. The rule ignores who the author
+    is, so it says nothing about an anonymous one.
+    """
+    guests, roles = settings.guests.names, settings.roles.roles_in(channel)
+    if roles.keys().isdisjoint(guests):
+        return tuple(mentioned)
+    return tuple(user for user in mentioned if user in roles or not needs_role(settings, user, channel))
 
 
 def space_links_create_guests(settings: BoardSettings, revision: int) -> bool:

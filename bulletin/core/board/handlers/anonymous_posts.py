@@ -11,6 +11,7 @@ import attrs
 
 from bulletin.core.board.access.anonymity import check_pseudonym_is_free, hide_mutes, keep_asker_until
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.guests import stored_mentions
 from bulletin.core.board.access.permissions import is_moderator, may_read
 from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.access.shares import check_room
@@ -78,7 +79,7 @@ def _post_anonymously(board: BoardState, actor: Actor, command: Command, new: An
         untraceable,
         stream,
         new.reply,
-        mentions=tuple(findings.mentions) or None,
+        mentions=stored_mentions(settings, stream.name, findings.mentions) or None,
         thread=findings.thread,
     )
     keep_asker_until(settings, post)

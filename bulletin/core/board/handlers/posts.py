@@ -8,6 +8,7 @@ import attrs
 from bulletin.core.board.access.anonymity import check_named_reply, forget_expired_askers, keep_asker_until
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_reachable
+from bulletin.core.board.access.guests import stored_mentions
 from bulletin.core.board.access.permissions import is_moderator, may_edit, may_mention_all
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
@@ -119,7 +120,7 @@ def _check_recipient(board: BoardState, actor: Actor, recipient: str) -> None:
         raise Refusal(Code.USER_REMOVED if board.has_user(recipient) else Code.NO_SUCH_USER, "receptor")
     needs_password = actor.revision >= Gate.INBOXES_NEED_PASSWORDS and settings.policy != OPEN
     if needs_password and not settings.users.has_password(recipient):
-        raise Refusal(Code.NO_PASSWORD, "receptor")  # Whoever takes the name would get the message.
+        raise Refusal(Code.NO_PASSWORD, "receptor")  # The name's next user would get the message.
     check_reachable(settings, actor.user, recipient, "receptor")
 
 
@@ -226,7 +227,8 @@ def _mentions(
     is_allowed = may_mention_all(settings, actor.user, actor.auth, stream.name)
     if actor.revision < Gate.MENTIONS_STORED:
         return is_allowed and has_everyone_word(text), None
-    return is_allowed and actor.findings.mentions_all, tuple(actor.findings.mentions)
+    found = actor.findings
+    return is_allowed and found.mentions_all, stored_mentions(settings, stream.name, found.mentions)
 
 
 def with_parent_author(post: Post, findings: Findings) -> Post:

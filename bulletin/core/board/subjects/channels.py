@@ -28,7 +28,7 @@ class Channels:
         self, store: SettingsStore, spaces: Spaces, roles: Roles, guests: Guests, lookalikes: LookalikeIndex
     ) -> None:
         self._store, self._spaces, self._roles, self._lookalikes = store, spaces, roles, lookalikes
-        self._guests: Final = guests.names
+        self._guests: Final = guests
         self._deleted: Final = store.by_subject(REMOVED)
         self._public_channels: Final[set[str]] = set()
         self.ownerless: Final[set[str]] = set()
@@ -63,11 +63,24 @@ class Channels:
 
     def readable_by(self, user: str) -> frozenset[str]:
         """Return the names of the public channels, unless the user is a guest, and of those with a role."""
-        public = () if user in self._guests else self._public_channels
+        public = () if user in self._guests.names else self._public_channels
         return frozenset((*public, *self._roles.channels_of(user)))
 
     def by_title(self, title: str) -> str | None:
         return self._channels_by_title.get(title)
+
+    def ownerless_at(self, time: float) -> set[str]:
+        """Return `ownerless`, and the private channels whose owners are all guests whose access has ended."""
+        guests, roles = self._guests, self._roles
+        ended = (user for user in guests.ends if guests.has_ended(user, time))
+        owned = {name for user in ended for name in roles.rosters[user] if roles.role_in(name, user) == OWNER}
+        return self.ownerless.union(
+            name
+            for name in owned - self._public_channels
+            if all(
+                guests.has_ended(user, time) for user, role in roles.roles_in(name).items() if role == OWNER
+            )
+        )
 
     def classify(self, channel: str, *_change: object) -> None:
         """Update the sets of public and ownerless channels. A new channel may have no setting that would."""

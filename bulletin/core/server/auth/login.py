@@ -16,6 +16,7 @@ from bulletin.core.board.handlers.joining import new_account_refusal
 from bulletin.core.board.handlers.logins import END_LOGINS, Revocation, token_expiry
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.lookalikes import imitates
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
@@ -24,6 +25,7 @@ from bulletin.core.operations.basics import (
 )
 from bulletin.core.operations.logins import EndLogins
 from bulletin.core.operations.people import LinkLogin, ResetPassword, SetUp
+from bulletin.core.operations.people_replies import guest_terms
 from bulletin.core.operations.replies import LoggedIn, Result
 from bulletin.core.operations.texts import normalize_secret
 from bulletin.core.server.auth.invitation_codes import looks_generated
@@ -173,6 +175,15 @@ class PasswordLogins:
         if is_removed and await self._has_right_password(request, meant, board):
             raise Refusal(Code.USER_REMOVED, "user", Reason.REMOVED_FROM_BOARD)
 
+    async def _keep_name_from_guest(
+        self, request: Request, login: PasswordLogin, board: StateMachine, refusal: Refusal
+    ) -> None:
+        """With a link for guests, require a user's password before suggesting a name unlike the typed one."""
+        if refusal.similar is None or imitates(login.user, refusal.similar):
+            return
+        if guest_terms(board, invite_hash_for(login.invite, board)) is not None:
+            await self._require_password(request, _for_meant_account(request, login), board)
+
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
         """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.
 
@@ -206,6 +217,7 @@ class PasswordLogins:
             refusal = self._refusal_before_password(request, login, board, needs_invitation=needs_invitation)
             if refusal is not None:
                 await self._tell_of_removal(request, login, board)
+                await self._keep_name_from_guest(request, login, board, refusal)
                 raise refusal
         if needs_invitation:
             await check_claim(board, user)
@@ -262,7 +274,7 @@ class PasswordLogins:
         """Return a refusal that needs no key derivation. The state machine checks all but similar names again."""
         settings = board.settings
         finding, refusal = request.finding, login_refusal(settings, login.user)
-        # Whoever gets here may learn that a person has the name, but not that a channel or a webhook does.
+        # The caller may now learn that a person has the name, but not that a channel or a webhook does.
         if finding is not None and finding.similar and board.has_user(finding.similar):
             return finding
         is_known = settings.users.has_password(login.user) or settings.users.is_banned(login.user)

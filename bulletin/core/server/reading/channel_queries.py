@@ -16,6 +16,7 @@ from bulletin.core.board.reading.selections import (
 )
 from bulletin.core.board.staff_posts import staff_history
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.limits import PAGE_POSTS_MAX
@@ -94,6 +95,10 @@ def _select(query: ChannelQuery, selection: Selection, limit: int) -> SearchQuer
 @resolves(CheckMentions, Askers.CHANNEL_READERS)
 def _check_mentions(board: StateMachine, request: Request, query: CheckMentions) -> MentionReport:
     settings, mentions = board.settings, find_mentions(query.text, board.names)
+    seen = set(Sight(settings, request.user).among(mentions.users))
+    if seen != mentions.users:  # To a guest, the name of a hidden person is nobody's.
+        shown = {user: board.names.shown.get(user, "") for user in seen}
+        mentions = find_mentions(query.text, NameIndex.of(shown))
     reached = {
         user
         for user in mentions.users
@@ -109,7 +114,7 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
     }
     return MentionReport(
         tuple(sorted(reached)),
-        tuple(sorted(Sight(settings, request.user).among(mentions.users - reached))),
+        tuple(sorted(mentions.users - reached)),
         mentions.unknown,
         mentions.everyone and not may_mention_all(settings, request.user, request.auth_method, query.channel),
     )

@@ -1,5 +1,7 @@
 """Resolves the queries in :mod:`bulletin.core.operations.people`."""
 
+from heapq import nsmallest
+from itertools import filterfalse
 from typing import Final
 
 from bulletin.core.board.access.guests import Sight
@@ -56,6 +58,7 @@ PEOPLE_PER_PAGE: Final = 1000
 ACCOUNTS_PER_PAGE: Final = 200
 
 ACCOUNTS_NAMED_MAX: Final = 20
+GUEST_CHANNELS_MAX: Final = 1000
 
 
 @resolves(ShowAbout, Askers.ANYBODY)
@@ -182,7 +185,15 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
         tuple(user for user, name in verified.items() if not name),
         tuple(ClaimedName(user, name) for user, name in verified.items() if name not in ("", user)),
         tuple(person.name for person in listed if is_administrator and is_sso_only(settings, person.name)),
+        _guest_channels(board, query.which) if is_administrator else (),
     )
+
+
+def _guest_channels(board: StateMachine, user: str) -> tuple[str, ...]:
+    """Group conversations are left out, since they are no administrator's business."""
+    settings = board.settings
+    channels = settings.roles.channels_of(user) if user in settings.guests.names else ()
+    return tuple(nsmallest(GUEST_CHANNELS_MAX, filterfalse(settings.groups.is_group, channels)))
 
 
 @resolves(ListAccounts, Askers.OPERATOR)

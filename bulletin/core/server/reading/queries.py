@@ -425,7 +425,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         shown["grupos_recebido"] = times
     shown |= {kind: sorted(readable_with(kind)) for kind in (ANNOUNCEMENTS, THREADED)}
     if has_admin_rights(settings, request.user, request.auth_method):
-        shown["sem_dono"] = sorted(settings.channels.ownerless - settings.trash.hidden)
+        shown["sem_dono"] = sorted(settings.channels.ownerless_at(request.time) - settings.trash.hidden)
     if imported := {name: last_imported_seq(settings, name) for name in readable_with(IMPORTED_CHANNEL)}:
         shown["importados"] = imported
     if request.user == user or not settings.users.has_password(user):

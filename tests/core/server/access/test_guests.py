@@ -128,6 +128,53 @@ class SightTests(GuestCase):
             near = self.do(guest, "find_people", near=True)["people"]
             self.assertLessEqual({each["name"] for each in near}, {guest, *seen})
 
+    def test_mention_of_a_hidden_person_is_reported_like_an_unknown_name(self):
+        self.do("bia", "set", setting="apelido", value="Beatriz")
+        for name in "bia", "Bia", "Beatriz", "nobody":
+            report = self.do("student", "check_mentions", channel="course", text=f"@{name}, @ana `@bia`")
+            self.assertEqual(
+                (report["reached"], report["unreachable"], report["unknown"]), (["ana"], [], [name])
+            )
+
+    def test_post_does_not_turn_a_hidden_persons_display_name_into_their_user_name(self):
+        self.do("bia", "set", setting="apelido", value="Beatriz")
+        post = {"channel": "course", "message": "@Beatriz, @ana"}
+        self.do("student", "publish", **post)
+        seq = self.do("student", "publish", channel="course", message="draft")["seq"]
+        self.do("student", "edit", seq=seq, **post)
+        number = self.do("student", "schedule", at=self.in_days(1), **post)["number"]
+        self.do("student", "send_scheduled", number=number)
+        self.do("ana", "publish", **post)
+        for setting in "fios", "anonimas":
+            self.do("ana", "set", setting=setting, channel="course", value=True)
+        for asker in "student", "visitor":  # Only the visitor sees Bia, which must not give them away.
+            self.do("ana", "set_roles", space="course", members=[asker])
+            self.do(asker, "ask_anonymously", **post)
+        history = self.do("student", "history", channel="course")["messages"]
+        self.assertEqual([each["mencoes"] for each in history], [["ana"]] * 6)
+
+    def test_public_channel_keeps_mentions_of_members_and_its_own_guests(self):
+        self.do("bia", "publish", channel="project", message="@ana @student @visitor")
+        [post] = self.do("visitor", "history", channel="project")["messages"]
+        self.assertEqual(post["mencoes"], ["ana", "visitor"])
+
+    def test_guests_link_turns_a_display_name_into_a_user_name_only_with_its_password(self):
+        def suggestion(name, password, key):
+            reply = self.ask("login", user=name, password=password, invite=key, conferir=True)
+            return reply["erro"], reply.get("parecido")
+
+        self.do("student", "set", setting="apelido", value="Eva Lima")
+        self.do("root", "create_link", kind="invite", key=MEMBER_KEY)
+        self.do("root", "create_link", kind="invite", key=GUEST_KEY, guest=True, channels=["project"])
+        for key in JOIN_KEY, GUEST_KEY:
+            self.assertEqual(suggestion("eva lima", "wrong", key), ("senha_errada", None))
+        for login in (
+            ("eva lima", "segredo", JOIN_KEY),
+            ("eva lima", "wrong", MEMBER_KEY),
+            ("Student", "wrong", JOIN_KEY),
+        ):
+            self.assertEqual(suggestion(*login), ("nome_parecido", "student"))
+
     def test_near_misses_suggest_nothing_hidden(self):
         for operation, fields in (
             ("message", {"to": "Bia", "message": "oi", "conferir": True}),
@@ -152,6 +199,34 @@ class SightTests(GuestCase):
         self.do("root", "set", setting="papel", channel="project", which="visitor", value=None)
         self.expect("fora_do_alcance", "visitor", "message", to="ana", message="oi")
         self.do("ana", "edit", to="student", seq=seq, message="olá")
+
+    def test_guest_handles_own_private_messages_as_a_member_does(self):
+        self.do("student", "message", to="ana", message="oi")
+        self.do("ana", "message", to="student", message="oi")
+        others = self.do("bia", "message", to="ana", message="oi")["seq"]
+        actions = {"save": {}, "remind": {"at": self.in_days(1)}}
+        for operation, fields in actions.items():
+            for inbox in "ana", "student":
+                self.do("student", operation, to=inbox, seq=1, **fields)
+            self.expect("sem_permissao", "student", operation, to="ana", seq=others, **fields)
+        self.do("student", "edit", to="ana", seq=1, message="olá")
+        self.do("student", "react", to="student", seq=1, emoji="👍")
+        self.do("student", "report", seq=1)
+        saved = self.do("student", "saved")["saved"]
+        self.assertEqual([each["post"]["message"] for each in saved], ["oi", "olá"])
+
+    def test_channel_named_as_an_inbox_stays_closed(self):
+        seq = self.do("ana", "publish", channel="salaries", message="oi")["seq"]
+        for operation, fields in {"react": {"emoji": "👍"}, "save": {}, "delete": {}}.items():
+            for number in seq, seq + 1:
+                self.expect("sem_permissao", "student", operation, to="salaries", seq=number, **fields)
+
+    def test_only_administrators_are_told_a_guests_channels_and_never_the_groups(self):
+        self.do("student", "group", members=["ana", "root"])
+        own = {name for name in self.channels_of("student") if name.startswith("course")}
+        self.assertEqual(set(self.do("root", "people", which="student")["guest_channels"]), own)
+        for asker, user in ("ana", "student"), ("root", "ana"):
+            self.assertNotIn("guest_channels", self.do(asker, "people", which=user))
 
     def test_guest_on_the_staff_adds_only_people_in_sight(self):
         self.do("ana", "set_roles", space="course", moderators=["student"])
@@ -238,6 +313,20 @@ class EndTests(GuestCase):
         self.expect("link_invalido", "bia", "join_space", key=GUEST_KEY)
         self.extend()
         self.do("bia", "join_space", key=GUEST_KEY)
+
+    def test_private_channel_is_ownerless_while_all_its_owners_have_ended(self):
+        def ownerless():
+            return self.do("root", "settings")["settings"]["sem_dono"]
+
+        self.do("ana", "set_roles", space="course", owners=["eva"])
+        self.do("bia", "set", setting="papel", channel="project", which="eva", value="dono")
+        self.do("bia", "set", setting="papel", channel="project", which="bia", value=None)
+        self.skip_days(3)
+        self.assertEqual(ownerless(), [])
+        self.do("ana", "set_roles", space="course", members=["ana"])
+        self.assertEqual(ownerless(), ["course"])
+        self.extend()
+        self.assertEqual(ownerless(), [])
 
     def test_new_member_has_no_end(self):
         self.mark("eva", is_guest=False)
@@ -353,9 +442,23 @@ class LaterTests(GuestCase):
         self.assertEqual(self.problems("bia"), ["forbidden", "guest_out_of_reach"])
         self.assertEqual(self.texts(channel="salaries", token=self.ana), ["secret"])
 
-    def test_post_that_is_due_after_the_end_waits_for_a_later_date(self):
+    def test_time_after_the_end_is_refused_unless_a_weekly_post_only_runs_into_it(self):
         self.invite_guest("eva", "project", guest_until=self.in_days(1))
+        post = {"channel": "project", "message": "hi", "weekly": True, "time_zone": "UTC"}
+        number = self.do("eva", "schedule", at=self.in_days(0.5), **post)["number"]
+        seq = self.do("bia", "publish", channel="project", message="read this")["seq"]
+        for operation, fields in (
+            ("schedule", post),
+            ("schedule", {"dst": "eva", "message": "note"}),
+            ("reschedule", {"number": number, "time_zone": "UTC"}),
+            ("remind", {"channel": "project", "seq": seq}),
+        ):
+            self.expect("hora_apos_visita", "eva", operation, at=self.in_days(1.1), **fields)
+
+    def test_post_that_is_due_after_the_end_waits_for_a_later_date(self):
+        self.invite_guest("eva", "project")
         number = self.do("eva", "schedule", channel="project", message="late", at=self.in_days(1.1))["number"]
+        self.do("root", "set", setting="visitante_ate", which="eva", value=self.in_days(1))
         self.skip_days(1.1)
         self.cluster.run(15)
         for query in "later", "saved":
