@@ -29,7 +29,7 @@ from bulletin.cli.members import report_revoked
 from bulletin.cli.output import describe_refusal, name_list
 from bulletin.cli.progress import Progress
 from bulletin.cli.spreadsheets import as_cell, table_line
-from bulletin.core.board.settings import BANNED, GUEST
+from bulletin.core.board.settings import ADMINISTRATOR, BANNED, GUEST, MEMBER
 from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.operations.accounts import Account
@@ -97,9 +97,9 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
         await warn_before_revocation(admin.show, partial(send_request, admin), [name])
 
 
-async def _preview_removal(admin: Admin, names: Sequence[str]) -> RemovalPreview:
+async def _preview_removal(admin: Admin, names: Sequence[str], role: str = "") -> RemovalPreview:
     with suppress(UnsupportedError):  # Level 25 has no preview.
-        reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names)))
+        reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names), role))
         assert isinstance(reply, RemovalPreview)
         return reply
     return RemovalPreview(())
@@ -118,6 +118,13 @@ async def remove_user(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
     await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
     _warn_of_invitations(admin, preview)
+
+
+async def dismiss_administrator(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
+    """Revoke an administrator's rights. Name the webhooks that this revokes."""
+    preview = await _preview_removal(admin, [name], MEMBER)
+    await send_request(admin, SetSetting("", ADMINISTRATOR, "", name, None, keep_webhooks))
+    report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
 
 
 async def make_guest(admin: Admin, name: str) -> None:

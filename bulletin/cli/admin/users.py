@@ -1,7 +1,7 @@
 """The ``users`` command, which manages passwords, bot tokens, administrators, mutes and removals."""
 
 from base64 import b32encode
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Sequence
 from secrets import token_bytes
 from typing import Any, Final
 
@@ -18,7 +18,7 @@ from bulletin.cli.guests import format_end, guest_fields, parse_last_day, say_wh
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
 from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
-from bulletin.cli.output import format_time
+from bulletin.cli.output import format_time, name_list
 from bulletin.cli.parser import YES, Action, Argument, command
 from bulletin.cli.progress import Progress
 from bulletin.core.board import settings
@@ -94,7 +94,7 @@ _ACTIONS: Final = (
     Action("password", N_("set a random password")),
     Action("token", N_("print a new token, for a bot's BULLETIN_TOKEN"), options=["yes"]),
     Action("free", N_("remove the password, so that anybody can take the name"), options=["yes"]),
-    Action("admin", N_("grant administrator rights; no revokes them"), ["[no]"]),
+    Action("admin", N_("grant administrator rights; no revokes them"), ["[no]"], ["keep-webhooks"]),
     Action("teacher", N_("make the user a teacher, whose links create accounts; no undoes that"), ["[no]"]),
     Action(
         "guest",
@@ -269,10 +269,7 @@ async def _apply_action(
             template = N_("{name} has no password, so anybody can use the name. First run: {command}")
             raise UserError(template, name=name, command=admin.command("users", name, "password"))
     if action is not None:
-        if action == "remove":
-            await departures.remove_user(admin, name, keep_webhooks=keep_webhooks)
-        else:
-            await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
+        await _store_action(admin, name, action, value, keep_webhooks=keep_webhooks)
         user = await _fetch_user(admin, name)
     if action == "teacher":
         admin.show.say(
@@ -281,6 +278,24 @@ async def _apply_action(
         admin.show.record(user=name, teacher=bool(value))
         return
     _print_users(admin, [user])
+    if "channels" in user:
+        _say_guest_channels(admin, user["channels"])
+
+
+async def _store_action(admin: Admin, name: str, action: str, value: Value, *, keep_webhooks: bool) -> None:
+    if action == "remove":
+        await departures.remove_user(admin, name, keep_webhooks=keep_webhooks)
+    elif action == "admin" and not value:
+        await departures.dismiss_administrator(admin, name, keep_webhooks=keep_webhooks)
+    else:
+        await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
+
+
+def _say_guest_channels(admin: Admin, channels: Sequence[str]) -> None:
+    if channels:
+        admin.show.say(N_("Their channels: {channels}"), channels=name_list(channels, len(channels)))
+    else:
+        admin.show.say(N_("They are in no channel."))
 
 
 async def _set_guest(admin: Admin, name: str, until: Value, *, is_guest: bool) -> None:
@@ -292,6 +307,7 @@ async def _set_guest(admin: Admin, name: str, until: Value, *, is_guest: bool) -
             await departures.make_guest(admin, name)
         await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, until))
         admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
+        _say_guest_channels(admin, (await _fetch_user(admin, name)).get("channels", ()))
         say_when_access_ends(admin.show, until if isinstance(until, float) else 0.0, admin.now().wall)
     admin.show.record(user=name, guest=is_guest, guest_until=until)
 
@@ -385,7 +401,10 @@ def _user_row(admin: Admin, person: Person, sso_only: Container[str] = ()) -> Us
 async def _fetch_user(admin: Admin, name: str) -> UserRow:
     await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
     (page,) = await fetch_people_pages(admin, name)
-    return _user_row(admin, page.people[0], page.sso_only) if page.people else await _webhook_row(admin, name)
+    if not page.people:
+        return await _webhook_row(admin, name)
+    row = _user_row(admin, page.people[0], page.sso_only)
+    return row | {"channels": page.guest_channels} if row.get("guest") else row
 
 
 async def _webhook_row(admin: Admin, name: str) -> UserRow:
@@ -426,8 +445,8 @@ def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
         N_("display name"),
     )
     if set(guests) <= {say(N_("no"))}:
-        admin.print_table(headings, rows)
+        admin.show.table(headings, rows)
     else:
-        admin.print_table(
+        admin.show.table(
             (*headings, N_("guest")), [(*row, guest) for row, guest in zip(rows, guests, strict=True)]
         )

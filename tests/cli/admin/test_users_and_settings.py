@@ -168,6 +168,7 @@ class AdminCommandTests(LeaderCommandCase):
         )
         self.admin("users", "eva", "guest")
         self.assertIsNone(self.admin("users", "eva")[1][0]["guest_until"])
+        self.assertEqual(self.admin("users", "eva")[1][0]["channels"], ["geral"])
         self.admin("users", "eva", "member")
         self.assertNotIn("guest", self.admin("users", "eva")[1][0])
 
@@ -180,6 +181,22 @@ class AdminCommandTests(LeaderCommandCase):
         self.admin("policy", "invite")
         self.admin("users", "ana", "guest")
         self.assertIn(b"alertas", self.err.getvalue())
+
+    def test_dismissal_names_the_webhooks_that_it_revokes(self):
+        ana, bia = (
+            {"user": user, "token": self.assert_succeeds("login", user=user, password="segredo")["token"]}
+            for user in ("ana", "bia")
+        )
+        self.assert_succeeds("channel", **bia, channel="clube")
+        self.admin("users", "ana", "admin")
+        self.assert_succeeds("create_webhook", **ana, channel="clube", name="alertas", key="bib_" + "k" * 32)
+        for options, is_revoked in (["--keep-webhooks"], False), ([], True):
+            self.admin("users", "ana", "admin")
+            self.assertEqual(self.admin("users", "ana", "admin", "no", *options)[0], 0)
+            self.assertEqual(b"alertas" in self.err.getvalue(), is_revoked)
+            self.assertEqual(
+                self.assert_succeeds("webhooks", **bia, channel="clube")["webhooks"] == [], is_revoked
+            )
 
     def test_team_confirms_a_purpose_under_which_its_links_create_members(self):
         self.admin("policy", "invite")

@@ -151,7 +151,7 @@ def may_pin(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) 
         return is_moderator(settings, user, auth, channel)
     if _members_pin_and_call(settings, channel):
         return True
-    return is_moderator(settings, user, auth, channel) or _is_managed_by_everybody(settings, channel)
+    return is_moderator(settings, user, auth, channel) or is_managed_by_everybody(settings, channel)
 
 
 def may_mention_all(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
@@ -195,10 +195,10 @@ def may_manage_webhooks(settings: BoardSettings, user: str, auth: AuthMethod, ch
         return False
     if role_of(settings, user, auth, channel) == OWNER:
         return True
-    return channel != "" and _is_managed_by_everybody(settings, channel)
+    return channel != "" and is_managed_by_everybody(settings, channel)
 
 
-def _is_managed_by_everybody(settings: BoardSettings, channel: str) -> bool:
+def is_managed_by_everybody(settings: BoardSettings, channel: str) -> bool:
     return not (
         is_claimed(settings, channel)
         or is_private(settings, channel)

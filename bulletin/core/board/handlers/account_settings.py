@@ -19,7 +19,11 @@ from bulletin.core.board.change_rules import (
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.channel_deletion import delete_abandoned, delete_channel_at_once
-from bulletin.core.board.handlers.roles import demote_former_administrators_bots
+from bulletin.core.board.handlers.roles import (
+    demote_former_administrators_bots,
+    revoke_webhooks,
+    webhooks_lost_with_dismissal,
+)
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.interruptions import stop_posts_of
 from bulletin.core.board.setting_ends import remove_with
@@ -99,6 +103,8 @@ def _finish_appointment(board: BoardState, actor: Actor, change: SettingChange, 
         return
     if previous and actor.revision >= Gate.BOTS_DEMOTED_WITH_OWNERS:
         demote_former_administrators_bots(settings, user)
+    if previous and not change.keeps_webhooks:
+        revoke_webhooks(settings, actor, webhooks_lost_with_dismissal(settings, actor, user))
     drop_links(settings, lambda link: link.creator == user)
     revoke_unauthorized_links(settings, user)
 

@@ -4,7 +4,13 @@ from collections.abc import Collection, Mapping
 
 from bulletin.core.board.access.audit_log import audit_side_effects
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
-from bulletin.core.board.access.permissions import may_manage_webhooks, needs_role, rank_of, role_of
+from bulletin.core.board.access.permissions import (
+    is_managed_by_everybody,
+    may_manage_webhooks,
+    needs_role,
+    rank_of,
+    role_of,
+)
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
@@ -96,6 +102,18 @@ def webhooks_lost_with_roles(
             for place in webhooks_lost_with_role(settings, actor, channel, user, old_roles.get(user), role)
         }
     )
+
+
+def webhooks_lost_with_dismissal(settings: BoardSettings, actor: Actor, user: str) -> list[tuple[str, str]]:
+    """Return the webhooks that go when somebody else dismisses an administrator: those she can't manage then."""
+    if user == actor.user or actor.revision < Gate.REMOVAL_REVOKES_WEBHOOKS:
+        return []
+    return [
+        (channel, id_)
+        for channel, id_ in webhooks_lost_by(settings, user, "")
+        if settings.roles.stored_roles_in(channel).get(user) != OWNER
+        and not is_managed_by_everybody(settings, channel)
+    ]
 
 
 def revoke_webhooks(settings: BoardSettings, actor: Actor, places: Collection[tuple[str, str]]) -> None:

@@ -9,7 +9,12 @@ from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import REVISION_OF_LEVEL
-from bulletin.core.board.handlers.roles import may_assign_role, webhooks_lost_by, webhooks_lost_with_roles
+from bulletin.core.board.handlers.roles import (
+    may_assign_role,
+    webhooks_lost_by,
+    webhooks_lost_with_dismissal,
+    webhooks_lost_with_roles,
+)
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
@@ -35,12 +40,16 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
         raise forbidden(request)
     if channel:
         places = webhooks_lost_with_roles(settings, actor, channel, dict.fromkeys(people, role))
+    elif role:
+        dismissed = filter(settings.users.is_administrator, sorted(people))
+        places = [each for user in dismissed for each in webhooks_lost_with_dismissal(settings, actor, user)]
     else:
         people = {name for user in people for name in settings.bots.with_bots(user)}
         places = sorted({place for user in people for place in webhooks_lost_by(settings, user, "")})
     webhooks = describe_webhooks(settings, places[:LISTED_MAX])
-    invitations = [] if channel else list(_usable_invitations(settings, people, request.time))
-    has_code = not channel and settings.policy == INVITE_ONLY and settings.get(INVITE) is not None
+    leaves_board = not (channel or role)
+    invitations = list(_usable_invitations(settings, people, request.time)) if leaves_board else []
+    has_code = leaves_board and settings.policy == INVITE_ONLY and settings.get(INVITE) is not None
     more = max(len(places), len(invitations)) > LISTED_MAX
     return RemovalPreview(webhooks, tuple(invitations[:LISTED_MAX]), has_code, more)
 

@@ -2,6 +2,7 @@
 
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import AUDIT_LOG
+from tests.core.server.case import AWKWARD_CHANNEL
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
 BOT_TOKEN = "bib_" + "b" * 32
@@ -110,6 +111,21 @@ class WebhookTests(RemovalCase):
         self.change(self.bia, "papel", "membro", channel="7a", which="bia")
         self.done("set_roles", **self.dora, space="7a", members=["bia"])
         self.assertEqual(self.revoked(), set())
+
+    def test_a_dismissal_revokes_those_that_she_can_no_longer_manage(self):
+        self.change(self.ana, "administrador", True, which="dora")
+        self.add_webhook(self.dora, "clube", "direcao")
+        self.add_webhook(self.dora, AWKWARD_CHANNEL, "comum")  # It has no owner.
+        self.assertEqual(self.previewed(self.dora, "dora", role="membro"), set())
+        self.assertEqual(self.previewed(self.ana, "dora", role="membro"), {"direcao"})
+        for who, fields, revoked in (
+            (self.dora, {}, set()),
+            (self.ana, {"keep_webhooks": True}, set()),
+            (self.ana, {}, {"direcao"}),
+        ):
+            self.change(self.ana, "administrador", True, which="dora")
+            self.change(who, "administrador", None, which="dora", **fields)
+            self.assertEqual(self.revoked(), revoked)
 
     def test_a_move_revokes_only_those_of_the_moved_channel(self):
         self.done("create_space", **self.dora, space="7b", members=["bia"])

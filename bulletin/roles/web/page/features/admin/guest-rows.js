@@ -14,8 +14,9 @@ import { say } from '../../widgets/guests/sentences.js';
 /**
  * @param {import('./dialog.js').AdminDialog} admin
  * @param {() => Replies.Profile} current
+ * @param {() => string[] | undefined} channelsOf Returns a guest's channels, once they are loaded.
  */
-export function guestRows(admin, current) {
+export function guestRows(admin, current, channelsOf) {
   const { board } = admin.account;
   /** @type {(setting: SettingName, value: number | true | null) => Promise<unknown>} */
   const set = (setting, value) => admin.set(setting, value, current().name).then(() => admin.reload());
@@ -51,9 +52,11 @@ export function guestRows(admin, current) {
   const show = () => {
     const { guest, guest_until: until = 0, removed, owner, administrator, may_invite: mayInvite } = current();
     const isAccount = !removed && !owner;
+    const channels = channelsOf()?.map((name) => board.shown(`#${name}`)).join(', ');
+    const reach = channels === undefined ? '' : say(channels ? 'inChannels' : 'inNoChannel', { channels });
     membership.update({
       label: say(guest ? 'makeMember' : 'makeGuest'),
-      explanation: say(guest ? 'isGuest' : 'isMember'),
+      explanation: guest ? `${say('isGuest')} ${reach}` : say('isMember'),
       hidden: !isAccount || !admitsGuests(board) || Boolean(administrator || mayInvite),
     });
     end.update({

@@ -8,6 +8,7 @@ import { MUTE_SECONDS } from '../../model/mute-durations.js';
 import { hasTeachers } from '../../model/names/teachers.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { lastTeacherWarning } from '../../widgets/last-teacher.js';
+import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { question } from '../../widgets/question.js';
 import { askForDisplayName } from '../account/profile.js';
@@ -58,13 +59,20 @@ export function personView(admin, person, back) {
   };
 
   /**
-   * Takes a role away, after a question if a class depends on it.
+   * Takes a role away, after a question if a class or a webhook depends on it.
    * @type {(setting: 'convida' | 'administrador', button: string) => Promise<void>}
    */
   const revoke = (setting, button) => admin.attempt(async () => {
     const staysTeacher = person.administrator && person.may_invite; // either role is enough
     const details = staysTeacher ? [] : await lastTeacherWarning(admin.user, [name]);
-    const send = () => admin.set(setting, null, name).then(() => admin.reload());
+    const lost = setting === 'administrador' ? await fetchLostWebhooks(admin.account.board, name, undefined, 'membro') : [];
+    const webhooks = webhookOffer(lost, name);
+    details.push(...webhooks.details);
+    const send = async () => {
+      await write('set', { user: admin.user, setting, which: name, value: null, ...webhooks.fields() });
+      admin.refresh();
+      await admin.reload();
+    };
     if (isMe && setting === 'administrador') confirmAndSet('resign', setting, null, details);
     else if (!details.length) await admin.set(setting, null, name);
     else question({ title: shownName(person), details, button, send, isDestructive: true });
@@ -75,7 +83,9 @@ export function personView(admin, person, back) {
     classes.button.focus();
   });
 
-  const guest = guestRows(admin, () => person);
+  /** @type {string[] | undefined} */
+  let guestChannels;
+  const guest = guestRows(admin, () => person, () => guestChannels);
 
   const resetLink = element('div', { className: 'wide' });
   const reset = actionRow('reset-link', say('password'), () => admin.attempt(async () => {
@@ -210,11 +220,12 @@ export function personView(admin, person, back) {
         ...[reset, mute, posts, exemption, rename, inviting, role, removal, identity].map(({ row }) => row)),
     ),
     async load() {
-      const [{ people }, { settings }] = await Promise.all([
+      const [{ people, guest_channels: channels = [] }, { settings }] = await Promise.all([
         read('people', { which: name }),
         read('settings'),
       ]);
       [person] = people;
+      guestChannels = channels;
       hasProvider = Boolean(settings.provedor);
       limit = { isOn: settings.limite_ritmo === true, isExempt: settings.sem_limite?.[name] === true };
       show();
