@@ -248,6 +248,8 @@ async def set_roles(
     await _warn_of_last_teacher(host, channel, role, users)
     # `users_to_change` can't see a private channel's roles from outside, so the board must also keep them.
     only_higher, left_out = _demotes_nobody(role, words, listed.people), []
+    if only_higher and role == MEMBER and users and await _enrol_in_batches(board, channel, users):
+        return None
     is_harmless = keep_webhooks or only_higher or await _revokes_nothing(board, channel, users, role)
     # The user's own change comes last, because it may end their permission for the others.
     for user in sorted(users, key=lambda user: user == board.user):
@@ -259,6 +261,18 @@ async def set_roles(
                 raise
             left_out.append(user)
     return check_nobody_left_out(left_out)
+
+
+async def _enrol_in_batches(board: Board, channel: str, users: Sequence[str]) -> bool:
+    """Add members, and return True. Below level 26, only a space takes batches."""
+    try:
+        added = await board.set_roles(channel, dict.fromkeys(users, MEMBER))
+    except Refused as refused:
+        if refused.refusal.reason is not Reason.NOT_A_SPACE:
+            raise
+        return False
+    check_nobody_left_out(added.left_out)
+    return True
 
 
 async def _revokes_nothing(board: Board, channel: str, users: Sequence[str], role: Value) -> bool:
@@ -379,7 +393,8 @@ async def _visible_roles(board: Board, channel: str) -> Mapping[str, str]:
         if refused.refusal.code is not Code.FORBIDDEN:
             raise
     # Administrators can manage a private channel without reading it. Only a space shows them its roster.
-    return (await board.space_members(channel)).roles if await board.spaces([channel]) else {}
+    space = board.spelled(channel)
+    return (await board.space_members(space)).roles if await board.spaces([space]) else {}
 
 
 @asynccontextmanager

@@ -101,7 +101,7 @@ class SpaceOperations(DirectoryOperations):
     async def set_roles(
         self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False, keep_webhooks: bool = False
     ) -> replies.RolesChanged:
-        """Change a space's roster. Each batch of 500 is atomic.
+        """Change a space's roster, or add members to a channel that is in no space. Each batch of 500 is atomic.
 
         The result has the number of roles ``changed``, and the members ``left_out`` because of a block.
 

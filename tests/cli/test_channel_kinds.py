@@ -45,3 +45,29 @@ class ChannelKindTests(CommandTestCase):
         self.assertEqual(roles(), {"bia": "dono", "rui": "moderador"})
         self.run_command("channel", "grupo", "member", "bia")
         self.assertEqual(roles(), {"bia": "membro", "rui": "moderador"})
+
+    def test_a_list_takes_one_write_or_at_a_held_level_one_for_each_person(self):
+        users = ["bia", "rui", "eva"]
+        for user in users:
+            self.board.account(user)
+        state = self.board.leader.replica.board
+        for channel, level, writes in ("grupo", 26, 1), ("clube", 25, 4):  # The refused batch counts too.
+            self.patch(state, "level", level)
+            self.run_command("create", channel, "--private")
+            before = state.applied_state().ordinal
+            self.run_command("channel", channel, "member", ",".join(users))
+            self.assertEqual(state.applied_state().ordinal - before, writes)
+            roles = self.board.do("settings", user="ana", token=self.token, channel=channel)["settings"][
+                "papel"
+            ]
+            self.assertEqual(roles, {"ana": "dono"} | dict.fromkeys(users, "membro"))
+
+    def test_a_list_from_outside_demotes_nobody_in_a_space_however_that_is_spelled(self):
+        bia = {"user": "bia", "token": self.board.account("bia")}
+        self.board.account("rui")
+        self.board.configure("administrador", True, "ana")
+        self.board.do("create_space", **bia, space="7A")
+        for name in "7A", "7A/Avisos", "7a/avisos":
+            self.run_command("channel", name, "member", "bia,rui")
+            roles = self.board.do("settings", **bia, channel="7A")["settings"]["papel"]
+            self.assertEqual(roles, {"bia": "dono", "rui": "membro"}, name)

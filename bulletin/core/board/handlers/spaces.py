@@ -13,7 +13,7 @@ from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_promotion, may_enrol
 from bulletin.core.board.access.contact import approve_if_teacher
 from bulletin.core.board.access.join_links import pass_on_links
-from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
+from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, is_private, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -21,6 +21,7 @@ from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.change_rules import check_list_length
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.roles import (
     assign_role,
@@ -233,13 +234,31 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
             raise Refusal(code, "membros")
     # A bot's new space admits its owner.
     if board.has_channel(space) or not settings.bots.owner_of(actor.user):
-        check_bots_may_join(settings, actor, space, {user for user, role in roles.items() if role})
+        joining = {user for user, role in roles.items() if role}
+        if board.has_channel(space) and not is_private(settings, space):
+            joining = set(filter(settings.guests.is_marked, joining))
+        check_bots_may_join(settings, actor, space, joining)
     current = settings.roles.roles_in(space)
     for user, role in roles.items():
         check_promotion(settings, actor, space, user, role, "membros")
     growth = sum((role is not None) - (user in current) for user, role in roles.items())
     check_list_length(ROLE, len(current), actor.revision, added=growth)
     check_room_for_roles(board, actor, space, roles, "membros")
+
+
+def _check_roster_exists(board: BoardState, actor: Actor, command: Command, change: RosterChange) -> None:
+    """A channel that is in no space takes only batches of ordinary members."""
+    settings, name = board.settings, command.target
+    if (
+        actor.revision >= Gate.CHANNELS_ENROL_IN_BATCHES
+        and {role for _, role in change.roles} == {MEMBER}
+        and not (change.adopts or change.resets)
+        and board.has_channel(name)
+        and not (settings.spaces.space_of(name) or settings.groups.is_group(name))
+    ):
+        settings.trash.check_not_hidden(name, "espaco")
+    else:
+        check_space(settings, name)
 
 
 def _only_leaves(actor: Actor, change: RosterChange) -> bool:
@@ -264,6 +283,8 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
         check_not_muted(settings, actor, space)
     if change.resets and roles:  # their audit entries could replace each other
         raise Refusal(Code.INVALID_FIELD, "redefinir")
+    if not settings.spaces.is_space(space):  # An administrator may not see whom the batch would demote.
+        roles = {user: role for user, role in roles.items() if not settings.roles.role_in(space, user)}
     roles = _without_blockers(settings, actor, space, roles)
     _check_roles(board, actor, space, roles)
     previous = {
@@ -300,5 +321,6 @@ def _audit_roles(settings: BoardSettings, actor: Actor, space: str, previous: Ro
 
 CHANGE_ROSTER: Final = CommandRule(
     kind=29, payload=RosterChange, handler=_change_roster,
-    applies_to=EXISTING_SPACE, needs=Access.NONE, who=_may_change_roster, when_muted=False, for_guests=True,
+    applies_to=Target(_check_roster_exists, "espaco"), needs=Access.NONE, who=_may_change_roster,
+    when_muted=False, for_guests=True,
 )  # fmt: skip

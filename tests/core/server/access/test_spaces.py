@@ -288,6 +288,39 @@ class RosterTests(SpaceTestCase):
             self.refused(code, "create_space", **self.bia, space="fis", members=["ana"], moderators=[user])
         self.assertEqual(self.readable(self.ana), [])
 
+    def test_outside_spaces_a_batch_only_adds_members_and_only_for_an_owner(self):
+        self.change(self.eva, "bloqueado", True, which="bia")
+        for channel, is_private in ("clube", True), ("praca", False):
+            self.done("channel", **self.bia, channel=channel, private=is_private)
+            self.change(self.ana, "papel", "dono", channel=channel, which="bia")
+            self.change(self.bia, "papel", "moderador", channel=channel, which="caio")
+            for who in self.caio, self.dora:
+                self.refused("sem_permissao", "set_roles", **who, space=channel, members=["dora"])
+            for more in {"owners": ["ana"]}, {"remove": ["caio"]}, {"adopt": True}, {"reset": True}:
+                self.refused_for(
+                    "nao_e_espaco", "set_roles", self.ana, space=channel, members=["dora"], **more
+                )
+            added = self.done("set_roles", **self.bia, space=channel, members=["bia", "caio", "dora", "eva"])
+            self.assertEqual((added["changed"], added["left_out"]), (1, ["eva"]))
+            self.assertEqual(
+                self.shown(channel)["papel"], {"bia": "dono", "caio": "moderador", "dora": "membro"}
+            )
+
+    def test_a_batch_adds_nobody_to_a_group_to_a_spaces_other_channel_or_to_the_trash(self):
+        group = self.done("group", **self.bia, members=["caio", "dora"])["channel"]
+        for channel in group, CHAT, "caio", "nenhum":
+            self.refused_for("nao_e_espaco", "set_roles", self.bia, space=channel, members=["eva"])
+        self.done("channel", **self.bia, channel="clube", private=True)
+        self.done("trash", **self.bia, channel="clube")
+        self.refused("sem_permissao", "set_roles", **self.bia, space="clube", members=["eva"])
+
+    def test_a_batch_lets_a_bot_without_its_owner_only_into_a_public_channel(self):
+        self.done("add_bot", **self.eva, name="robo", key=BOT_KEY)
+        for channel, is_private in ("clube", True), ("praca", False):
+            self.done("channel", **self.ana, channel=channel, private=is_private)
+        self.refused("sem_permissao", "set_roles", **self.ana, space="clube", members=["robo"])
+        self.done("set_roles", **self.ana, space="praca", members=["robo"])
+
     def test_a_block_prevents_only_a_higher_role_in_a_batch(self):
         for blocker in self.caio, self.dora:
             self.change(blocker, "bloqueado", True, which="bia")

@@ -292,8 +292,8 @@ export class Roster {
 
   /** @param {string} channel */
   #add(channel) {
-    const { board: { user }, source } = this.view;
-    return source.settings.espaco
+    const { board, board: { user }, source } = this.view;
+    return source.settings.espaco || board.supports('CHANNELS_ENROL_IN_BATCHES')
       ? this.#sendChosen(channel, this.toAdd, ROLES_PER_REQUEST_MAX, (members) =>
         write('set_roles', { user, space: channel, members }))
       : this.#sendChosen(channel, this.toAdd, 1, ([which]) =>
@@ -332,7 +332,8 @@ export class Roster {
     await this.view.source.load();
     if (leftOut.length) {
       const names = leftOut.map(displayName).join(', ');
-      throw new Refused({ description: sayOfChannels('leftOut', { names }) });
+      const sentence = this.view.source.settings.espaco ? 'leftOut' : 'leftOutOfChannel';
+      throw new Refused({ description: sayOfChannels(sentence, { names }) });
     }
     return users;
   }
