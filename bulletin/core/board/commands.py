@@ -113,7 +113,7 @@ class Findings(Payload):
     :param thread_authors: the authors of the posts that a reply answers, as far as the server has read them.
     :param posts: the stream and the ``seq`` of each post to delete. For a read position in a thread: the
         last post, in each channel that may lose such a position, up to which no mention is unread.
-        For a scheduled post that is sent at once: the version that was inspected.
+        For a scheduled post that is sent at once: the version that was inspected, and its next weekly time.
     :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. Unlike with
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     :param content: the content hash of the whole request, if its text is left out for the same reason.

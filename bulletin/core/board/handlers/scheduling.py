@@ -113,6 +113,8 @@ def check_time(board: BoardState, actor: Actor, due: float) -> None:
         raise Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_IS_PAST)
     if due > actor.time + WAIT_SECONDS_MAX:
         raise Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_TOO_FAR)
+    if board.settings.guests.has_ended(actor.user, due):
+        raise Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_AFTER_GUEST_END)
 
 
 def check_may_wait(board: BoardState, actor: Actor, post: WaitingPost, replaced: str = "") -> None:
@@ -192,6 +194,12 @@ class WaitingPostChange(Payload):
     files: tuple[list[Any], ...] | list[list[Any]] | None = None
 
 
+def _resumed(post: WaitingPost, actor: Actor, due: float) -> WaitingPost:
+    return post._replace(
+        due=due, version=actor.clock, problem="", is_stopped=False, is_untold=False, skipped=0.0
+    )
+
+
 def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingPostChange) -> WaitingPost:
     """Return the edited post. It resumes unless its time is past."""
     old = _own_post(board, actor, change.number)
@@ -207,7 +215,7 @@ def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingP
         files=old.files if change.files is None else list(change.files),
         skipped=0.0,
     )
-    return new._replace(problem="", is_stopped=False, is_untold=False) if new.due > actor.time else new
+    return _resumed(new, actor, new.due) if new.due > actor.time else new
 
 
 def _check_change(board: BoardState, actor: Actor, command: Command, change: WaitingPostChange) -> None:
@@ -248,13 +256,16 @@ UNSCHEDULE: Final = CommandRule(
 
 
 def _send_now(board: BoardState, actor: Actor, command: Command, chosen: WaitingNumber) -> Post:
-    """Send a post at once. A weekly one keeps its next time."""
+    """Send a post at once. A weekly one goes on at its next time, even if it was stopped."""
     post = _own_post(board, actor, chosen.number)
     if post.version not in actor.findings.posts:  # The mentions that were found are another text's.
         raise Refusal(Code.FORBIDDEN, "numero", Reason.SCHEDULED_CHANGED)
     _check_sendable(board, actor, command, post)
     if not post.weekly:
         board.settings.set(SCHEDULED, actor.user, str(chosen.number), None)
+    elif post.is_stopped:
+        _, due = actor.findings.posts
+        board.settings.set(SCHEDULED, actor.user, str(chosen.number), _resumed(post, actor, due))
     return _send(board, actor, command, post)
 
 

@@ -17,7 +17,7 @@ from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import SAVED, SCHEDULED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.notifications.weekly import zone_of
+from bulletin.core.notifications.weekly import next_time, zone_of
 from bulletin.core.operations.files import Attachment
 from bulletin.core.operations.later import ListSaved, ShowLater
 from bulletin.core.operations.later_replies import Later, SavedItem, SavedPage, ScheduledPost
@@ -107,7 +107,8 @@ async def _inspect_sent(context: RequestContext, draft: Draft) -> Findings:
     post = board.settings.get(SCHEDULED, request.user, str(chosen.number))
     if post is None:
         return NO_FINDINGS
-    return attrs.evolve(await inspect_waiting(request, board, post), posts=(post.version,))
+    next_due = max(post.due, next_time(post.weekly, context.time())) if post.weekly else 0.0
+    return attrs.evolve(await inspect_waiting(request, board, post), posts=(post.version, next_due))
 
 
 async def _owner(context: RequestContext, query: Query) -> str:
@@ -133,7 +134,9 @@ def _item(board: StateMachine, user: str, key: str) -> SavedItem:
 
 async def _list_saved(context: RequestContext, query: ListSaved) -> SavedPage:
     board, user = context.board, await _owner(context, query)
-    every = ((key, _item(board, user, key)) for key in _saved_keys(board, user))
+    reminded = {post.about for post in board.settings.get_all(SCHEDULED, user).values()}
+    wanted = (key for key in _saved_keys(board, user) if key in reminded or not query.only_reminded)
+    every = ((key, _item(board, user, key)) for key in wanted)
     earlier = [(key, item) for key, item in every if query.before is None or item.number < query.before]
     items = dict(earlier[: query.limit])
     # A read that finds an expired post is repeated until the tables have dropped it.

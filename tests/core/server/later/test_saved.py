@@ -58,6 +58,13 @@ class SavedTests(LaterCase):
         notes = [note["message"] for note in self.notes(self.ana) if "Responder" in note["message"]]
         self.assertEqual(["bia" in note for note in notes], [False, False])
 
+    def test_those_with_a_reminder_are_listed_without_the_others(self):
+        for text in "um", "dois", "três", "quatro":
+            self.done("save", **self.bia, **HERE, seq=self.say(text))
+        for user, seq in (self.bia, 1), (self.ana, 2), (self.bia, 3):
+            self.done("remind", **user, **HERE, seq=seq, at=self.now + HOUR)
+        self.assertCountEqual(self.saved(self.bia, reminded=True), [(1, "um"), (3, "três")])
+
     def test_pages_of_long_posts_skip_none(self):
         for _ in range(12):
             self.done("save", **self.bia, **HERE, seq=self.say("x" * 60_000))

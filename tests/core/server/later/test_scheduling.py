@@ -88,6 +88,21 @@ class SendingTests(LaterCase):
         self.assertEqual(self.done("history", **HERE)["messages"][0]["mencoes"], ["ana"])
         self.assertEqual(self.waiting(self.bia), before)
 
+    def test_sending_a_stopped_weekly_post_now_resumes_it_at_its_next_time(self):
+        number = self.schedule(self.bia, "oi", **WEEKLY)
+        [before] = self.waiting(self.bia)
+        self.change("arquivado", True, **HERE)
+        self.skip_to(before["at"])
+        self.assertEqual([post["stopped"] for post in self.waiting(self.bia)], [True])
+        self.change("arquivado", None, **HERE)
+        self.done("send_scheduled", **self.bia, number=number)
+        self.cluster.run(5)
+        [after] = self.waiting(self.bia)
+        self.assertEqual((after | {"at": before["at"]}, self.posts()), (before, ["oi"]))
+        self.assertApproximates(after["at"], before["at"] + 7 * 24 * HOUR, 1)
+        self.skip_to(after["at"])
+        self.assertEqual(self.posts(), ["oi", "oi"])
+
     def test_authors_pages_hear_of_each_change_and_others_only_of_the_post(self):
         def events(user, action):
             cursor = self.done("changes", **user)["cursor"]

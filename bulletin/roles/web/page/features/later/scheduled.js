@@ -53,7 +53,7 @@ function edit({ user }, entry) {
 const sendNow = (board, entry) => question({
   title: say('sendQuestion', { place: board.shown(destinationOf(entry)) }),
   help: quoted(entry),
-  details: entry.weekly && !entry.stopped ? [element('p', {}, say('staysWeekly'))] : [],
+  details: entry.weekly ? [element('p', {}, say(entry.stopped ? 'resumesWeekly' : 'staysWeekly'))] : [],
   button: say('sendNow'),
   send: () => writeOnce('send_scheduled', { user: board.user, number: entry.number }),
 });
@@ -84,7 +84,8 @@ function draw(board, entry, preview) {
   const hasNoDestination = problem === 'channel_was_deleted' || board.isErased(name);
   return [
     element('h3', {}, isReminder ? say('reminder') : reply && !dst ? say('inThread', { place }) : place),
-    element('p', { className: stopped ? 'muted' : 'due' }, describeTime(at, weekly)),
+    element('p', { className: stopped ? 'muted' : 'due' },
+      stopped && weekly ? say('weeklyStopped') : describeTime(at, weekly)),
     element('p', { className: 'error' },
       explanation ? say(stopped ? 'stopped' : 'skipped', { problem: explanation }) : ''),
     element('p', { id: textId, className: 'waiting-text', dir: 'auto' },
@@ -104,7 +105,7 @@ async function readReminded(entries) {
   const posts = new Map();
   let missing = entries.flatMap(({ about }) => about?.number ?? []);
   while (missing.length) {
-    const { saved } = await insist(() => read('saved', { before: Math.max(...missing) + 1 }));
+    const { saved } = await insist(() => read('saved', { before: Math.max(...missing) + 1, reminded: true }));
     for (const { number, post } of saved) posts.set(number, post);
     missing = missing.filter((number) => number < (saved.at(-1)?.number ?? 0));
   }

@@ -10,6 +10,7 @@ export const say = sentenceTable({
   monday: 'Monday morning',
   weekly: 'Every week',
   weeklyFrom: 'Every week, next on {time}',
+  weeklyStopped: 'Every week, but stopped',
   noTime: 'Choose a date and a time.',
   pastTime: 'That time is past. Choose a later one.',
   skippedTime: 'That time does not exist, because summer time begins then. Choose another.',
@@ -37,6 +38,7 @@ export const say = sentenceTable({
   sendNow: 'Send now',
   sendQuestion: 'Send this to {place} now?',
   staysWeekly: 'It will also be sent at its weekly time.',
+  resumesWeekly: 'After that, it will be sent every week again.',
   cancel: 'Cancel sending',
   cancelQuestion: 'Cancel sending, and delete the text?',
 });
