@@ -12,7 +12,9 @@ from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.commands import AuthMethod, Command, Findings, secret_hash
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.accounts import LinkChange, NewToken
-from bulletin.core.board.handlers.marks import Pin
+from bulletin.core.board.handlers.marks import Pin, Reaction
+from bulletin.core.board.handlers.posts import PostEdit
+from bulletin.core.board.handlers.reports import ReportedPost
 from bulletin.core.board.handlers.webhooks import WebhookChange
 from bulletin.core.errors import Code
 from tests.equipment.linearizability.command_kinds import CommandKind
@@ -62,10 +64,22 @@ _CHANNEL_WRITES: Final = (
     CommandKind.CLOSE_POLL,
 )
 
+_ABOUT_MESSAGES: Final[dict[int, type[PostEdit | Reaction | ReportedPost]]] = {
+    CommandKind.EDIT: PostEdit,
+    CommandKind.REACT: Reaction,
+    CommandKind.REPORT: ReportedPost,
+}
+
 
 def auth_method_of(command: Command) -> AuthMethod:
     """Return how a command's user was authenticated when the server accepted it."""
     return AuthMethod.TOKEN if isinstance(command.auth, bytes) else command.auth
+
+
+def _is_in_inbox(command: Command) -> bool:
+    """Return whether a command applies to a private message."""
+    payload = _ABOUT_MESSAGES.get(command.kind)
+    return payload is not None and payload.unpack(command.payload).inbox
 
 
 @attrs.frozen
@@ -251,7 +265,8 @@ class Accounts:
             return Code.MUTED if self._muted(requester.user, "", command.time) else Code.FORBIDDEN
         if reveals or command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
             reader = requester.user if requester.is_authenticated else ""
-            return None if self.can_read_channel(reader, command.target) else Code.FORBIDDEN
+            is_readable = _is_in_inbox(command) or self.can_read_channel(reader, command.target)
+            return None if is_readable else Code.FORBIDDEN
         return self._channel_refusal(requester, command)
 
     def _channel_refusal(self, requester: Requester, command: Command) -> Code | None:
@@ -262,7 +277,7 @@ class Accounts:
         posts = command.kind in (CommandKind.PUBLISH, CommandKind.ASK_ANONYMOUSLY)
         announces = posts and self.get("anuncios", channel)
         needed = MODERATOR if announces else 1 if self.get("privado", channel) else 0
-        needed = max(needed, bool(channel) and self.is_guest(requester.user))
+        needed = max(needed, bool(channel) and self.is_guest(requester.user) and not _is_in_inbox(command))
         outside = self._rank(requester, channel) < needed and requester.auth is not AuthMethod.WEBHOOK
         if outside or self.get("arquivado", channel):
             return Code.FORBIDDEN
@@ -667,7 +682,7 @@ class Accounts:
                 del self.values[setting, subject, which]
 
     def revoke_webhooks_before(self, requester: Requester, change: SettingChange, revision: int) -> None:
-        """Revoke the webhooks of the others whom a new role, or a move into a space, will remove or demote."""
+        """Revoke the webhooks of the others whom a new role, a dismissal or a move will remove or demote."""
         if change.keeps_webhooks or revision < Gate.REMOVAL_REVOKES_WEBHOOKS:
             return
         moves = change.setting == "espaco" and change.value not in (None, change.subject)
@@ -680,9 +695,12 @@ class Accounts:
             ):  # fmt: skip
                 removes = change.value is None and self.can_manage_webhooks(requester, channel)
                 loses = removes or RANKS.get(str(change.value), 0) < old
+            elif (change.setting, change.which, change.value) == ("administrador", creator, None):
+                loses = old < OWNER and not self._is_common(channel)
             else:
                 continue
-            if loses and creator != requester.user and creator not in self.administrators:
+            is_dismissal = change.setting == "administrador"
+            if loses and creator != requester.user and (creator in self.administrators) == is_dismissal:
                 self.values.pop(("gancho", channel, id_), None)
 
     def _revoke_webhooks(self, removal: SettingChange) -> None:

@@ -179,7 +179,10 @@ class BoardModel:
     _retries: RetryModel[WriteOutcome] = attrs.field(init=False, factory=RetryModel)
     _waiting: WaitingPosts = attrs.field(
         init=False,
-        default=attrs.Factory(lambda self: WaitingPosts(self._post_refusal, self._add_post), takes_self=True),
+        default=attrs.Factory(
+            lambda self: WaitingPosts(self._post_refusal, self._add_post, self.accounts.has_ended),
+            takes_self=True,
+        ),
     )
 
     def apply(self, command: Command, position: int = 0) -> WriteOutcome:
@@ -264,7 +267,8 @@ class BoardModel:
         first_refusal = self._refusal_before_target(requester, command, refused)
         if first_refusal is not None:
             return WriteOutcome(first_refusal)
-        if not refused and Guests(self.accounts, self.users, self._has_message).forbids(requester, command):
+        guests = Guests(self.accounts, self.users, self._has_message, self._spaces.has_roster)
+        if not refused and guests.forbids(requester, command):
             return WriteOutcome(self._target_refusal(requester, command) or Code.FORBIDDEN)
         if not refused and self._contact.forbids(requester, command):
             return self._refuse_contact(requester, command)
@@ -311,7 +315,7 @@ class BoardModel:
 
     @property
     def _contact(self) -> Contact:
-        return Contact(self.accounts, self.users, self._has_post)
+        return Contact(self.accounts, self.users, self._has_post, self._spaces.has_roster)
 
     def _refuse_contact(self, requester: Requester, command: Command) -> WriteOutcome:
         """Return the outcome of a command that the contact rule forbids. Its target is checked first."""
@@ -458,8 +462,9 @@ class BoardModel:
     def _spaces(self) -> Spaces:
         register = partial(self._register, kind=StreamKind.CHANNEL)
         return Spaces(
-            self.accounts, self.users, self._is_free, self._has_room, self._is_title_taken, register
-        )
+            self.accounts, self.users, self._is_free, self._has_room, self._is_title_taken, register,
+            lambda name: self._kind_of(name) is StreamKind.CHANNEL,
+        )  # fmt: skip
 
     def _is_free(self, name: str) -> bool:
         return not (self._kind_of(name) or self._has_title(name, besides=name))

@@ -41,6 +41,7 @@ class Contact:
     accounts: Accounts
     users: list[str]
     has_post: Callable[[str, int], bool]
+    has_roster: Callable[[Command], bool]
 
     def forbids(self, requester: Requester, command: Command) -> bool:
         if not self.accounts.restricts_contact or requester.auth is AuthMethod.ADMINISTRATOR:
@@ -82,7 +83,7 @@ class Contact:
     def _enrols(self, command: Command) -> bool:
         if command.kind in (CommandKind.CREATE_CHANNEL, CommandKind.CREATE_SPACE):
             return True
-        if self.accounts.get("espaco", command.target) != command.target:
+        if not self.has_roster(command):
             return False
         if command.kind == CommandKind.SET_ROLES:
             return any(

@@ -23,6 +23,7 @@ class Guests:
     accounts: Accounts
     users: list[str]
     has_message: Callable[[str, int], bool]
+    has_roster: Callable[[Command], bool]
 
     def forbids(self, requester: Requester, command: Command) -> bool:
         user, sees = requester.user, self.accounts.sees
@@ -43,19 +44,18 @@ class Guests:
 
     def _forbids_guest(self, guest: str, command: Command) -> bool:
         get, sees = self.accounts.get, self.accounts.sees
-        is_space = get("espaco", command.target) == command.target
         match command.kind:
             case CommandKind.CREATE_SPACE:
                 return True
             case CommandKind.ADD_SPACE_CHANNEL:
-                return bool(is_space)
+                return self.has_roster(command)
             case CommandKind.CREATE_CHANNEL:
                 return not get("papel", command.target, guest)
             case CommandKind.OPEN_GROUP:
                 return not all(sees(guest, other) for other in GroupMembers.unpack(command.payload).others)
             case CommandKind.SET_ROLES:
                 roles = RosterChange.unpack(command.payload).roles
-                return is_space and not all(sees(guest, user) for user, role in roles if role)
+                return self.has_roster(command) and not all(sees(guest, user) for user, role in roles if role)
         return command.kind == CommandKind.SET and self._forbids_setting(
             guest, SettingChange.unpack(command.payload)
         )

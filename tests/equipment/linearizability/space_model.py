@@ -39,13 +39,27 @@ class Spaces:
     has_room: Callable[[int], bool]
     is_title_taken: Callable[[str, str], bool]
     register_channel: Callable[[str], object]
+    has_channel: Callable[[str], bool]
+
+    def has_roster(self, command: Command) -> bool:
+        """Return whether a command's target is a space, or a channel in none to which it only adds members."""
+        name = command.target
+        if space := self.accounts.get("espaco", name):
+            return bool(space == name)
+        return (
+            command.kind == CommandKind.SET_ROLES
+            and command.revision >= Gate.CHANNELS_ENROL_IN_BATCHES
+            and {role for _, role in RosterChange.unpack(command.payload).roles} == {"membro"}
+            and self.has_channel(name)
+            and not self.accounts.get("grupo", name)
+        )
 
     def apply(self, requester: Requester, command: Command) -> Code | Accepted:
         if command.kind == CommandKind.CREATE_SPACE:
             return self._create(requester, command)
         if command.kind == CommandKind.JOIN_SPACE:
             return self._join(requester, command)
-        if self.accounts.get("espaco", command.target) != command.target:
+        if not self.has_roster(command):
             return Code.NO_SUCH_CHANNEL
         if self.accounts.is_hidden(command.target):
             return Code.FORBIDDEN
@@ -139,6 +153,10 @@ class Spaces:
             return Code.FORBIDDEN
         refused = None if only_leaves else self._mute_refusal(requester, space, command.time)
         roles = self._without_blockers(requester, space, roles)
+        if not self.accounts.get("espaco", space):
+            roles = {
+                user: role for user, role in roles.items() if not self.accounts.get("papel", space, user)
+            }
         changes = [change for change in changes if change.which in roles]
         if refused := refused or self._roles_refusal(requester, space, roles):
             return refused

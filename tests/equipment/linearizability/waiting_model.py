@@ -73,6 +73,7 @@ class WaitingPosts:
 
     refusal_of: Callable[[Command], Code | None]
     post: Callable[[Command], int]
+    has_ended: Callable[[str, float], bool]
     _posts: dict[int, _Waiting] = attrs.Factory(dict)
 
     def apply(self, requester: Requester, command: Command, clock: int) -> Code | int:
@@ -92,7 +93,11 @@ class WaitingPosts:
         if command.kind == CommandKind.UNSCHEDULE:
             del self._posts[number]
             return 0
-        return self._edit(command, clock) if payload is WaitingPostChange else self._send_now(command, number)
+        return (
+            self._edit(command, clock)
+            if payload is WaitingPostChange
+            else self._send_now(command, number, clock)
+        )
 
     def forget_channel(self, channel: str) -> None:
         for number, post in self._posts.items():
@@ -105,12 +110,17 @@ class WaitingPosts:
     def _refusal(self, post: _Waiting, command: Command) -> Code | None:
         return Code.NO_SUCH_CHANNEL if post.is_orphaned else self.refusal_of(post.as_ordinary(command))
 
+    def _is_bad_time(self, command: Command, due: float) -> bool:
+        return due <= command.time or self.has_ended(command.user, due)
+
     def _schedule(self, command: Command, clock: int) -> Code | int:
         new, user = NewWaitingPost.unpack(command.payload), command.user
         post = _Waiting(
             user, new.inbox, command.target, command.message, new.due, clock, bool(new.weekly), new.reply
         )
-        if refused := Code.INVALID_FIELD if new.due <= command.time else self._refusal(post, command):
+        if self._is_bad_time(command, new.due):
+            return Code.INVALID_FIELD
+        if refused := self._refusal(post, command):
             return refused
         if sum(other.user == user for other in self._posts.values()) >= POSTS_MAX:
             return Code.FULL
@@ -121,7 +131,7 @@ class WaitingPosts:
         """Cover what the simulated clients send: a time comes with its zone, and ``weekly`` is left out."""
         change = WaitingPostChange.unpack(command.payload)
         post = self._posts[change.number]
-        if change.due is not None and change.due <= command.time:
+        if change.due is not None and self._is_bad_time(command, change.due):
             return Code.INVALID_FIELD
         if refused := self._refusal(post, command):
             return refused
@@ -132,7 +142,7 @@ class WaitingPosts:
         self._posts[change.number] = resumed if post.due > command.time else post
         return 0
 
-    def _send_now(self, command: Command, number: int) -> Code | int:
+    def _send_now(self, command: Command, number: int, clock: int) -> Code | int:
         post = self._posts[number]
         if post.changed not in findings_of(command).posts:
             return Code.FORBIDDEN
@@ -140,6 +150,11 @@ class WaitingPosts:
             return refused
         if not post.is_weekly:
             del self._posts[number]
+        elif post.is_stopped:
+            due = findings_of(command).posts[1]
+            self._posts[number] = attrs.evolve(
+                post, due=due, changed=clock, is_stopped=False, is_untold=False
+            )
         return self.post(post.as_ordinary(command))
 
     def _deliver(self, command: Command, clock: int) -> int:
