@@ -10,12 +10,16 @@ from bulletin.core.board.state import BoardState
 
 
 def earlier_accounts(board: BoardState) -> list[str]:
-    """Return the accounts and bots that would stay in without an invitation, oldest first."""
+    """Return the accounts and bots that would stay in without an invitation, oldest first.
+
+    Nobody can log in to an imported account until an administrator hands it over.
+    """
     settings = board.settings
     names = (
         name
         for name in settings.by_subject(PASSWORD)
         if board.has_user(name)
+        and not settings.users.is_unclaimed(name)
         and not (settings.users.is_banned(name) or settings.users.is_banned(settings.bots.account_of(name)))
     )
     return sorted(names, key=lambda name: board.streams.by_name[name].number)

@@ -10,6 +10,7 @@ from bulletin.core.board.settings import (
     BOT,
     DISPLAY_NAME,
     ERASED,
+    IMPORTED_USER,
     MAY_INVITE,
     PASSWORD,
 )
@@ -57,6 +58,11 @@ class Users:
     def by_display_name(self, name: str) -> str | None:
         """Return the user who has this display name, ignoring the case of ASCII letters."""
         return self._users_by_display_name.get(_ascii_lowercase(name))
+
+    def is_unclaimed(self, user: str) -> bool:
+        """Return whether an account is still locked as its import left it."""
+        imported = self._store.get(IMPORTED_USER, user)
+        return imported is not None and imported.verifier_hash == self.verifier_hash(user)
 
     def verifier_hash(self, user: str) -> bytes:
         """Return the hash of a user's current password verifier, or empty bytes if the user has no password."""

@@ -18,9 +18,7 @@ def _list_imports(board: StateMachine, _request: Request, query: ListImports) ->
         {name: stored[""].source for name, stored in channels.items()},
         {name: imported_count(settings, name) for name in channels},
         tuple(name for name, user in users.items() if user.source == query.source),
-        tuple(
-            name for name, user in users.items() if user.verifier_hash == settings.users.verifier_hash(name)
-        ),
+        tuple(filter(settings.users.is_unclaimed, users)),
         tuple(settings.get_all(ERASED)),
         unused_first_channel(board, REVISION_OF_LEVEL[board.level]) or "",
     )

@@ -38,6 +38,14 @@ class EarlierAccountTests(AccountsTestCase):
         self.assertEqual(checked["accounts"][-2:], ["eva", "robo"])
         self.assertEqual(checked["account_count"], len(checked["accounts"]))
 
+    def test_imported_accounts_that_nobody_has_claimed_are_neither_named_nor_removed(self):
+        before = self.done("check_link", key=SETUP_KEY)["accounts"]
+        self.administer("import_user", user="gil", source="s", verifier="01")
+        checked = self.done("check_link", key=SETUP_KEY)
+        self.assertEqual(checked["accounts"], before)
+        founder = {"token": self.set_up(remove_accounts=checked["account_count"] + 1)}
+        self.assertFalse(self.done("people", **founder, which="gil")["people"][0]["removed"])
+
     def test_a_founders_older_name_without_a_password_spares_nobody(self):
         self.done("login", user="zoe")
         latest = {"token": self.token("dora")}
