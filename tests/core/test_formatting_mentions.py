@@ -2,14 +2,18 @@
 
 import json
 import subprocess
+from functools import partial
 from pathlib import Path
 from random import Random
+from time import thread_time
+from timeit import repeat
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.formatting.mentions import find_mentions
+from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.roles import web
 from tests.support.optional import NODE
 
@@ -27,6 +31,28 @@ PROSE = [
     *("，", "。", "（", "请", "を見て", "مريم", "a", "ação", "42", "👍🏽", "\u0301", "*", "**", "_", "~", "`", "`code`"),
 ]  # fmt: skip
 BLOCKS = ["\n> ", "\n  ", "\n- ", "```", "\n```\n", "|"]
+LINE_STARTS = [
+    "",
+    "",
+    "",
+    "> ",
+    "> ",
+    ">",
+    "  ",
+    "  ",
+    "- ",
+    "1. ",
+    "\t",
+    " ",
+    "  > ",
+    "# ",
+    "a|b\n-|-\n",
+    "a\t",
+]
+IN_LINES = [
+    *("```", "```", "```", "@bia", "@bia", "@ana", " ", " ", "  ", "a", "> ", "`", "|", "\t", "**b**"),
+    "[a](www.example.org/@a)",
+]  # fmt: skip
 
 PAGE_SCRIPT = """
     import { readFileSync } from 'node:fs';
@@ -47,6 +73,16 @@ def random_texts(seed, tokens):
     return ["".join(random.choices(tokens, k=random.randint(2, 9))) for _ in range(3000)]
 
 
+def random_lines(seed):
+    """Return texts in which fences open and close on lines of all kinds."""
+    random = Random(seed)
+
+    def line():
+        return random.choice(LINE_STARTS) + "".join(random.choices(IN_LINES, k=random.randint(0, 3)))
+
+    return ["\n".join(line() for _ in range(random.randint(2, 4))) for _ in range(3000)]
+
+
 class MentionTests(SynchronousTestCase):
     def assert_page_agrees(self, way, texts):
         module = (Path(web.__file__).parent / "page" / "model/formatting/markup.js").as_uri()
@@ -62,12 +98,30 @@ class MentionTests(SynchronousTestCase):
         self.assertEqual(differences, [])
 
     def test_page_counts_the_same_mentions_in_random_texts(self):
-        self.assert_page_agrees("counted", random_texts(1, MENTIONS + LINKS + PROSE + BLOCKS))
+        self.assert_page_agrees(
+            "counted", random_texts(1, MENTIONS + LINKS + PROSE + BLOCKS) + random_lines(3)
+        )
 
     def test_page_highlights_the_same_mentions_in_random_texts(self):
-        self.assert_page_agrees("highlighted", random_texts(2, MENTIONS + LINKS + PROSE + BLOCKS))
+        self.assert_page_agrees(
+            "highlighted", random_texts(2, MENTIONS + LINKS + PROSE + BLOCKS) + random_lines(4)
+        )
 
     def test_link_went_on_to_the_next_space_before_the_gate(self):
         text, gate = "[notes](https://example.org/a),@bia look, @ana", Gate.MENTIONS_FOLLOW_LINKS
         self.assertEqual(find_mentions(text, NAMES, gate - 1).users, {"ana"})
         self.assertEqual(find_mentions(text, NAMES, gate).users, {"ana", "bia"})
+
+    def test_mention_right_after_a_link_is_found_below_any_number_of_other_links(self):
+        text = "https://example.org/a\n" * 2900 + "[notes](https://example.org/a),@bia look"
+        self.assertEqual(find_mentions(text, NAMES).users, {"bia"})
+
+    def test_longest_post_of_links_costs_about_as_much_as_one_of_words(self):
+        def seconds(piece):
+            text = piece * (MESSAGE_BYTES_MAX // len(piece)) + " @bia"
+            self.assertEqual(find_mentions(text, NAMES).users, {"bia"})
+            return min(repeat(partial(find_mentions, text, NAMES), timer=thread_time, number=1, repeat=3))
+
+        usual = seconds("word ")
+        for piece in ("https://example.org/a ", "a.io/a\n", "a.io/@ ", "www.a/@\n", "www.a,", "`a`www.a "):
+            self.assertLess(seconds(piece), 6 * usual, piece)

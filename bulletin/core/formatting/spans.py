@@ -27,6 +27,9 @@ _CODE: Final = re.compile(
 )
 """Matches inline code. The accent in "a` noite" begins no code."""
 
+_LINKED_LINE: Final = re.compile(r"^(?=[^@\n]*+@)(.*(?:://|[wW]{3}\.|\.[a-z]{2,4}/).*)", re.MULTILINE)
+"""Matches a line that has an ``@``, and may have a link."""
+
 
 @value
 class Span:
@@ -66,15 +69,25 @@ def link_targets(text: str) -> Iterator[str]:
     return (span.href for span in _with_code(text, keeps_marks=True) if span.href)
 
 
+def linked_length(text: str) -> int:
+    """Count the characters in which :func:`prose_pieces` looks for links, which is slow."""
+    return sum(map(len, _LINKED_LINE.findall(text)))
+
+
 def prose_pieces(text: str) -> Iterator[tuple[int, int]]:
-    """Yield the start and the end of each piece of a text that is neither code nor a link, and has an ``@``."""
+    """Yield the start and the end of the pieces that have all of a text's ``@`` outside code and links."""
     end, italic = 0, False
     for match in (*_CODE.finditer(text), None):
         prose = text[end : match.start() if match else None]
-        for span in _with_links(prose, italic=italic) if may_have_url(prose) else [Span(prose)]:
-            start, end = end, end + len(span.text)
-            if not span.href and "@" in span.text:
-                yield start, end
+        if "@" in prose and not may_have_url(prose):
+            yield end, end + len(prose)
+        elif "@" in prose:
+            for index, lines in enumerate(_LINKED_LINE.split(prose)):
+                italic &= "\n" not in lines
+                for span in _with_links(lines, italic=italic) if index % 2 else [Span(lines)]:
+                    start, end = end, end + len(span.text)
+                    if not span.href and "@" in span.text:
+                        yield start, end
         if match:
             end, italic = match.end(), ends_in_italics(prose, italic=italic)
 

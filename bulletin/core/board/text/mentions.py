@@ -75,7 +75,7 @@ def mask_quotes(text: str) -> str:
 
 
 def without_whole_links(text: str) -> str:
-    """Remove a text's code and links as before revision 15, when a link went on to the next space."""
+    """Remove a text's code and links quickly, by letting each link go on to the next space."""
     return _CODE_OR_WHOLE_LINK.sub("\n", _PATH.sub(_masked, text))
 
 

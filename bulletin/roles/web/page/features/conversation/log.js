@@ -488,7 +488,7 @@ function shown(all, context, parts = partsFor(context.me, context.people, contex
   let lists = []; // those that are open, from the outermost
   for (const block of all) {
     if (block.kind === 'table') {
-      result.push(tableOf(block, (text) => shown([{ kind: 'text', text }], context, parts)));
+      result.push(tableOf(block, (text, masked) => shown([{ kind: 'text', text, masked }], context, parts)));
       lists = [];
       continue;
     }

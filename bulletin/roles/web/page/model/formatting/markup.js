@@ -242,20 +242,26 @@ function pieces(text, mentions, typed) {
   return [...result, ...links(text.slice(end), mentions, !typed, italic, true)];
 }
 
-/** The pieces of a text that keeps all its marks. Indented code and quoted lines mention nobody. */
-function typedPieces(text, mentions) {
-  const masked = maskIndentedCode(text).replace(QUOTED_LINE, withoutAtSigns);
-  let end = 0;
-  return pieces(text, mentions, true).map((part) => {
-    const isMasked = (part.mention || part.named) && masked[end] !== '@';
-    end += part.text.length;
-    return isMasked ? { text: part.text } : part;
+/** Indented code and quoted lines mention nobody, so they lose their at signs. */
+const maskLines = (text) => maskIndentedCode(text).replace(QUOTED_LINE, withoutAtSigns);
+
+/** Takes back the mentions in the lines that have no @ in `masked`. */
+function unlessMasked(found, masked) {
+  if (!found.some((part) => part.mention || part.named)) return found;
+  const mayCall = masked.split('\n').map((each) => each.includes('@'));
+  let line = 0;
+  return found.map((part) => {
+    line += part.text.split('\n').length - 1;
+    return (part.mention || part.named) && !mayCall[line] ? { text: part.text } : part;
   });
 }
 
 /** How often a text calls the reader. `me` may be empty. `people`: all known names. `withAll`: its author was allowed to use @all. */
-export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ ([]), withAll = false) =>
-  (text.includes('@') ? typedPieces(text.replace(LINE_BREAK, '\n'), mentionsFor(me, people, withAll)).filter((part) => part.mention).length : 0);
+export function timesCalled(typed, me, people = /** @type {Iterable<string>} */ ([]), withAll = false) {
+  if (!typed.includes('@')) return 0;
+  const text = typed.replace(LINE_BREAK, '\n');
+  return parts({ kind: 'typed', text, masked: maskLines(text) }, me, people, withAll).filter((part) => part.mention).length;
+}
 
 // Emphasis
 
@@ -395,10 +401,20 @@ function codeBlock(inside) {
 /**
  * A text in blocks, {kind, text}: `text`, `heading`, `rule`, `quote`, `item` of a list, `code` from between ``` with the language that stands there,
  * and `typed`: lines of which some are indented, such as a pasted program or log. These stay as they are.
+ * `masked`: its text, or a table's rows, with # for each @ that mentions nobody because of its line.
  */
 export function blocks(text) {
   const whole = limitCombining(text).replace(LINE_BREAK, '\n');
-  if (!whole.includes('```')) return unfenced(whole);
+  const all = whole.includes('```') ? aroundFences(whole) : unfenced(whole);
+  if (!whole.includes('@')) return all;
+  // A block lacks the lines around it, and the start of a line on which a fence closes.
+  const masked = maskLines(whole);
+  let index = -1;
+  const mask = (each) => each.replace(/@/g, () => masked[(index = whole.indexOf('@', index + 1))]);
+  return all.map((block) => ({ ...block, masked: block.rows?.map((row) => row.map(mask)) ?? mask(block.text) }));
+}
+
+function aroundFences(whole) {
   const result = [];
   let end = 0;
   for (const { 0: all, 2: fenced, index } of whole.matchAll(/(`{3,9})([^]+?)\1/g)) {
@@ -421,15 +437,16 @@ export const parts = (block, me, people = [], withAll = false) => partsFor(me, p
 /** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. Mentions of `others` get `named`. */
 export function partsFor(me, people, withAll, others) {
   const mentions = mentionsFor(me, people, withAll, others);
-  return function partsOf({ kind, text, rows }) {
+  return function partsOf({ kind, text, rows, masked = rows ?? text }) {
     if (kind === 'table') {
-      const cellParts = (cell, column) => [{ text: column ? ' | ' : '\n' }, ...partsOf({ text: cell })];
-      return rows.flatMap((row) => row.flatMap(cellParts)).slice(1);
+      return rows.flatMap((row, line) => row.flatMap((cell, column) =>
+        [{ text: column ? ' | ' : '\n' }, ...partsOf({ text: cell, masked: masked[line][column] })])).slice(1);
     }
     if (kind === 'code') return links(text);
     if (kind === 'formula') return [{ text, formula: true }];
-    if (kind === 'typed') return typedPieces(text, mentions);
-    return emphasized(pieces(text, withFormulas(kind === 'quote' ? plainly : mentions), false));
+    const rest = masked.includes('@') ? mentions : plainly;
+    if (kind === 'typed') return unlessMasked(pieces(text, rest, true), masked);
+    return emphasized(unlessMasked(pieces(text, withFormulas(rest), false), masked));
   };
 }
 
