@@ -1,5 +1,7 @@
 """The real broker and server logic in memory, in place of `FakeBoard`, for tests that depend on the board's rules."""
 
+import json
+
 from bulletin.core.board.settings import PAGE_URL, PASSWORD
 from bulletin.core.operations import request_codec
 from bulletin.core.wire import refusals
@@ -46,6 +48,13 @@ class CoreBoard(MemoryCluster):
         answer = self.ask(service, **data)
         assert answer["status"] in {"OK", "sucesso"}, answer
         return answer
+
+    def administer(self, service, **data):
+        """Send a request as the operator, and assert that it succeeds."""
+        replies, body = [], json.dumps({"service": service, "data": data}).encode()
+        self.leader.input(self.leader.core.admin_request, body, replies.append)
+        self.until(lambda: replies)
+        assert "erro" not in json.loads(replies[0])["data"], replies
 
     def account(self, user, password="a password", **data):
         """Log in with a password, which registers a new user, and return the token."""

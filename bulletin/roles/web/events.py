@@ -45,7 +45,7 @@ def _as_channel_events(event: dict[str, Any], batch: FeedEvents) -> list[dict[st
 
 @attrs.frozen
 class Listener:
-    """What a client has asked for.
+    """The parameters of a client's subscription.
 
     :param token: empty if the client has none.
     :param user: the user whose inbox it follows, or empty.
@@ -71,7 +71,10 @@ class ListenerEvents:
         self._heads: Final[dict[Stream, int]] = {}
         """The last post that was sent."""
         self._private: set[str] = set()
-        self._pending: Final[deque[PostEvent | dict[str, Any]]] = deque()
+        self._pending: Final[deque[PostEvent | dict[str, Any] | int]] = deque()
+        """Each poll's events, followed by its clock."""
+        self._clock: int | None = None
+        """The clock of the latest poll whose events are all handled."""
         self._output: list[bytes] = []
         """The encoded events that will share the next write."""
         self._is_invite_only = self._is_sending = self._has_gap = self._has_begun = False
@@ -80,7 +83,7 @@ class ListenerEvents:
         if self._has_begun:
             self._stream.write(event)
 
-    def receive(self, events: FeedEvents) -> None:
+    def receive(self, events: FeedEvents, clock: int | None) -> None:
         if events is None or len(self._pending) > PENDING_EVENTS_MAX:
             self._has_gap = True
             self._pending.clear()
@@ -91,23 +94,37 @@ class ListenerEvents:
             if event["event"] == "channel" and "settings" in event:  # it follows the channel's posts
                 (self._private.add if event["settings"][PRIVATE] else self._private.discard)(event["channel"])
             self._pending.extend(_as_channel_events(event, events))
+        if clock is not None:
+            self._pending.append(clock)
         if self._is_sending:
             return
         # Most polls bring only the next posts, for which a coroutine would be most of a listener's cost.
         if self._stream.keeps_up and not self._has_gap:
-            while self._pending and isinstance(post := self._pending[0], PostEvent) and self._pass_on(post):
-                self._pending.popleft()
-            if self._output:
-                self._stream.write(*self._output)
-                self._output.clear()
+            self._send_next_posts()
         if self._pending or self._has_gap:
             Deferred.fromCoroutine(self._send_pending())
+
+    def _send_next_posts(self) -> None:
+        while self._pending:
+            if isinstance(first := self._pending[0], int):
+                self._clock = first
+            elif not (isinstance(first, PostEvent) and self._pass_on(first)):
+                break
+            self._pending.popleft()
+        if self._output:
+            self._stream.write(*self._output)
+            self._output.clear()
 
     async def _send_pending(self) -> None:
         self._is_sending = True
         try:
             while (self._pending or self._has_gap) and self._stream.is_open:
-                await (self._synchronize() if self._has_gap else self._convert(self._pending.popleft()))
+                if self._has_gap:
+                    await self._synchronize()
+                elif isinstance(event := self._pending.popleft(), int):
+                    self._clock = event
+                else:
+                    await self._convert(event)
                 if not self._pending:
                     await self._flush()
         except (Refused, NoAnswer):
@@ -222,16 +239,27 @@ class ListenerEvents:
                 self._send("settings", {"channel": channel.name})
 
     async def _catch_up(self, stream: Stream, seq: int) -> None:
-        """Send a stream's posts up to ``seq``. A stream that is new to the client starts after that."""
+        """Send a stream's posts up to ``seq``, and first announce a channel that is new to the client."""
         if stream not in self._heads:
-            self._heads[stream] = seq
+            self._heads[stream] = await self._find_start(stream, seq)
             if stream != self._inbox:
-                self._send("channel", {"channel": stream.name, "seq": seq})
+                self._send("channel", {"channel": stream.name, "seq": self._heads[stream]})
         while self._heads[stream] < seq and self._stream.is_open:
             page = await self._read(stream, self._heads[stream], PAGE_POSTS_MAX)
             self._heads[stream] = page.posts[-1].seq if page.posts else seq
             for post in page.posts:
                 self._send_post(PostEvent(to_flat_fields(post), is_new=True))
+
+    async def _find_start(self, stream: Stream, seq: int) -> int:
+        """Return the last post up to ``seq`` that an earlier poll covers. Those are history, and the rest news."""
+        limit = 1  # Most streams have no news.
+        while seq and self._clock is not None:
+            page = await self._read(stream, None, limit, before=seq + 1)
+            news = [post.seq for post in page.posts if post.clock > self._clock and not post.imported]
+            if not news:
+                break
+            seq, limit = news[0] - 1, PAGE_POSTS_MAX
+        return seq
 
     def _send_post(self, post: PostEvent) -> None:
         if not post.encoded:
@@ -250,8 +278,10 @@ class ListenerEvents:
         if output:
             await self._stream.write_when_drained(*output)
 
-    async def _read(self, stream: Stream, since: int | None, limit: int) -> PublishedPage:
-        query = PageQuery(stream.kind, stream.name, None, since, None, limit)
+    async def _read(
+        self, stream: Stream, since: int | None, limit: int, before: int | None = None
+    ) -> PublishedPage:
+        query = PageQuery(stream.kind, stream.name, None, since, before, limit)
         return await self._ask(History(_LEVEL, query), PublishedPage)
 
     async def _ask(self, query: Query, expected: type[AnyResult]) -> AnyResult:

@@ -27,6 +27,7 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.post_events import PostEvent
+from bulletin.roles.web.presence import OnlineUsers
 from bulletin.roles.web.renderings import ANNOUNCEMENT, find_pushes
 from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event
 
@@ -120,7 +121,7 @@ class ChangeFeed:
 
     :param seconds: returns the monotonic time.
     :param call_later: schedules a function, like the reactor's ``callLater``.
-    :param note_online: gets the users whose presence is not published.
+    :param online: gets the users whose presence is not published.
     """
 
     def __init__(
@@ -129,9 +130,9 @@ class ChangeFeed:
         seconds: Callable[[], float],
         call_later: Callable[..., Any],
         renderer: Renderer,
-        note_online: Callable[[str], object],
+        online: OnlineUsers,
     ) -> None:
-        self._note_online: Final = note_online
+        self._online: Final = online
         self._online_known_at = float("-inf")
         self._renderer: Final = renderer
         self._link, self._seconds, self._call_later = link, seconds, call_later
@@ -140,6 +141,8 @@ class ChangeFeed:
         """The number of pages' streams, by credential and account."""
         self._admissions: list[tuple[str, Deferred[str | None]]] = []
         self._cursor = ""
+        self.clock: int | None = None
+        """The board's Lamport clock at the latest poll, if it is known. Every later post has a higher one."""
         self.guests: frozenset[str | None] = frozenset()
         """The guests among the listeners of the latest poll, including those whom it has admitted."""
         self._heads: Final[dict[str, int]] = {}
@@ -228,7 +231,7 @@ class ChangeFeed:
     def _poll(self) -> None:
         now, self._due_at = self._seconds(), float("inf")
         if not (self._subscriptions or self._admissions):
-            self._cursor = ""
+            self._cursor, self.clock = "", None
             self._heads.clear()
             return
         self._is_polling, self._polled_at = True, now
@@ -281,12 +284,12 @@ class ChangeFeed:
         events = sum(len(delivery.events) for delivery in changes.deliveries)
         self._busy_pause = min(BUSY_POLL_SECONDS_PER_EVENT * events, BUSY_POLL_SECONDS_MAX)
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
-        self._answered_at = self._seconds()
+        self._answered_at, self.clock = self._seconds(), changes.cursor_clock
         self.guests = frozenset(map(changes.users.__getitem__, changes.guests))
         if request.online and changes.has_member:
             self._online_known_at = self._polled_at
             for online in changes.online:
-                self._note_online(online)
+                self._online.note(online)
         self._deliver(changes, subscriptions)
         for admitted, user in zip(admissions, changes.users[len(subscriptions) :], strict=True):
             admitted.callback(user)
@@ -316,7 +319,10 @@ class ChangeFeed:
         for subscription, user, own in zip(subscriptions, changes.users, masks, strict=False):
             if subscription not in self._subscriptions:
                 continue
-            consumer, subscription.sees_presence = subscription.consumer, user not in self.guests
+            consumer, saw_presence = subscription.consumer, subscription.sees_presence
+            subscription.sees_presence = user is not None and user not in self.guests
+            if subscription.sees_presence and not saw_presence and consumer is None:
+                subscription.stream.write(self._online.initial_page_event())  # its user has become a member
             if user is None or (consumer and board_of(subscription.cursor) not in boards):
                 self.remove(subscription)
                 subscription.stream.end()

@@ -58,7 +58,7 @@ class StreamRoutes:
         self._online: Final = OnlineUsers(seconds)
         self.streams: Final = OpenStreams()
         self.board_watch: Final = BoardWatch(link, seconds, call_later)
-        self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer, self._online.note)
+        self.feed: Final = ChangeFeed(poll_link, seconds, call_later, renderer, self._online)
         self._listeners: Final[dict[ListenerEvents, Subscription]] = {}
 
     async def open_feed(self, request: StreamingRequest) -> None:
@@ -120,11 +120,11 @@ class StreamRoutes:
             is_member = not listener.token or (bool(account) and account not in self.feed.guests)
             subscription = Subscription(credential, stream, sees_presence=is_member)
             events = ListenerEvents(self._reads, stream, listener, partial(self._who_is_online, subscription))
-            subscription.consumer = events.receive
+            subscription.consumer = lambda batch: events.receive(batch, self.feed.clock)
             request.notifyFinish().addBoth(lambda _: self._listeners.pop(events))
             self._listeners[events] = subscription
             self._subscribe(request, subscription)
-            events.receive(None)
+            subscription.consumer(None)
         return None
 
     def _who_is_online(self, subscription: Subscription) -> bytes:

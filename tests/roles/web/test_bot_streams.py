@@ -131,6 +131,17 @@ class BotStreamTests(FeedTestCase):
             self.relay(3)
         self.assertEqual(texts(events), ["oi"])
 
+    def test_joined_channel_has_the_posts_that_the_feed_leaves_out_but_no_older_ones(self):
+        events = self.open(self.bia, "/api/events")
+        self.say(self.ana, "!deploy", "alheio")
+        self.relay(3)
+        self.patch(query, "READS_MAX", 0)
+        self.change(self.ana, "papel", "membro", channel="alheio", which="bia")
+        for text in "abc":
+            self.say(self.ana, text, "alheio")
+        self.relay(3)
+        self.assertEqual(texts(events), list("abc"))
+
     def test_channel_joined_later_is_known_to_be_private(self):
         self.change(self.ana, "politica", None)
         events = self.open(self.bia, "/api/events")

@@ -125,6 +125,24 @@ class EventStreamTests(EventsTestCase):
         self.relay(*self.board.write("novo", "dois"))
         self.assertEqual(texts(listener), ["um", "dois"])
 
+    def test_new_channel_loses_no_post_in_a_flood_or_a_gap(self):
+        listener, expected = self.listen(), []
+        for channel, count, reply_bytes in (("cheio", 230, query.REPLY_BYTES_MAX), ("perdido", 3, 0)):
+            self.patch(query, "REPLY_BYTES_MAX", reply_bytes)
+            expected += [f"{channel} {number}" for number in range(count)]
+            self.relay(*self.board.write(channel, *expected[-count:]), seconds=3)
+            self.assertEqual(texts(listener), expected)
+            self.assertIn(("channel", {"channel": channel, "seq": 0}), listener.events)
+
+    def test_imported_channel_starts_after_its_history(self):
+        listener, place = self.listen(), {"channel": "antigo", "source": "s"}
+        self.board.administer("import_channel", total=3, **place)
+        for number in 1, 2, 3:
+            self.board.administer("import_post", user="bia", number=number, message="antes", **place)
+        self.relay(*self.board.write("antigo", "agora"), seconds=3)
+        self.assertIn(("channel", {"channel": "antigo", "seq": 3}), listener.events)
+        self.assertEqual(texts(listener), ["agora"])
+
     def test_edited_post_is_sent_as_a_changed_event(self):
         ana = self.account("ana")
         self.board.write("geral", "trez", **ana)

@@ -98,6 +98,14 @@ class GuestStreamTests(FeedTestCase):
             self.assertEqual(response.json["here"], expected)
             self.assertEqual(self.done("changes", **who, online=60).get("online", []), expected)
 
+    def test_promoted_guests_page_learns_who_is_online_already(self):
+        self.mark("caio")
+        page, _ = self.open(self.caio), self.open(self.ana)
+        self.settle()
+        self.change(self.ana, "visitante", None, which="caio")
+        self.settle()
+        self.assertEqual(sorted(self.online(page)), ["ana", "caio"])
+
     def test_streams_end_with_the_guests_access_although_nothing_is_written(self):
         self.mark("caio")
         self.change(self.ana, "visitante_ate", self.cluster.now.wall + 60, which="caio")

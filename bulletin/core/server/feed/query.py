@@ -105,9 +105,8 @@ async def list_changes(
             board.settings.users.has_password(user) or board.settings.policy == OPEN
         ):
             announce(user)
-    incomplete = Changes(
-        cursor, listeners.users, is_complete=False, deliveries=(), guests=listeners.of_guests
-    )
+    reply = partial(Changes, cursor, cursor_clock=board.applied_state().clock if query.listeners else None)
+    incomplete = reply(listeners.users, is_complete=False, deliveries=(), guests=listeners.of_guests)
     if since is None or not journal.horizon <= since <= applied:
         return incomplete
     changes, new_counts = _wanted(query, board, journal, since)
@@ -129,9 +128,7 @@ async def list_changes(
         board, changes, listeners, journal.public_authors, request.time, is_cached=query.caches_people
     )
     deliveries = _group(chain(people, events)) if listeners else ()
-    return Changes(
-        cursor, listeners.users, deliveries is not None, deliveries or (), guests=listeners.of_guests
-    )
+    return reply(listeners.users, deliveries is not None, deliveries or (), guests=listeners.of_guests)
 
 
 def _wanted(
