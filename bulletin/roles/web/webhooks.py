@@ -66,7 +66,7 @@ _FENCE: Final = "```"
 
 
 class _Sender(NamedTuple):
-    """What a request's head says about its body.
+    """The metadata from a request's headers and query string.
 
     :param event: a forge's name for what has happened, or empty.
     :param delivery: the request's id, or empty.
@@ -144,13 +144,18 @@ async def _deliver(
 
 
 async def _publish(link: BoardConnection, post: PublishByWebhook, id_: str | None, token: str) -> None:
-    """Publish a post. After a refusal, somebody removes its cause and redelivers, which must then work."""
-    try:
-        await link.ask(post, Posted, id=id_, token=token)
-    except Refused as error:
-        if id_ is None or error.refusal.code not in _REMEMBERED_CODES:
-            raise
-        await link.ask(post, Posted, token=token)
+    """Publish a post. After a refusal, somebody removes its cause and redelivers, which must post once."""
+    for attempt in (id_, f"{id_[:32]}-again") if id_ else ():
+        try:
+            await link.ask(post, Posted, id=attempt, token=token)
+        except Refused as error:
+            if error.refusal.code not in _REMEMBERED_CODES:
+                raise
+        else:
+            return
+        # While the cause lasts, another attempt would only use up the next id.
+        await link.ask(CheckWebhook(ReadLevel.LINEARIZABLE, post.channel, token, may_post=True), Noted)
+    await link.ask(post, Posted, token=token)
 
 
 def _sender(request: StreamingRequest) -> _Sender:

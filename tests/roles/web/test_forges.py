@@ -103,13 +103,24 @@ class ForgeTests(WebTestCase):
                 self.post_for(delivery, **{header: id_})
             self.assertEqual(len(self.board.texts()) - before, posts, header)
 
-    def test_refused_delivery_is_posted_when_it_is_redelivered_to_a_reopened_channel(self):
-        archived = {**self.owner, "setting": "arquivado"}
-        self.board.do("set", **archived, value=True)
-        self.assertEqual(self.send(OPENED, X_GitHub_Delivery="1"), (403, b"channel_is_archived"))
-        self.board.do("set", **archived, value=False)
-        self.post_for(OPENED, X_GitHub_Delivery="1")
-        self.assertEqual(len(self.board.texts()), 1)
+    def test_refused_delivery_is_posted_once_when_it_is_redelivered_after_the_cause_is_gone(self):
+        root = {"user": "root", "token": self.board.account("root"), "channel": "geral"}
+        self.board.configure("administrador", True, which="root")
+        for number, (setting, value, error) in enumerate(
+            (
+                ({"setting": "arquivado"}, True, b"channel_is_archived"),
+                ({"setting": "silenciado", "which": "code"}, 2e9, b"action_prohibited"),
+                ({"setting": "silenciado", "which": "ana"}, 2e9, b"action_prohibited"),
+            ),
+            1,
+        ):
+            self.board.do("set", **root, **setting, value=value)
+            for _ in range(3):
+                self.assertEqual(self.send(OPENED, X_GitHub_Delivery=str(number)), (403, error))
+            self.board.do("set", **root, **setting, value=None)
+            for _ in range(3):
+                self.post_for(OPENED, X_GitHub_Delivery=str(number))
+            self.assertEqual(len(self.board.texts()), number)
 
     def test_failed_run_of_a_fork_is_not_taken_for_one_of_the_repository(self):
         for owner, branch in (("acme", "main"), ("eve", "eve:main")):

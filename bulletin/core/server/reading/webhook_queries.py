@@ -2,9 +2,10 @@
 
 from typing import Final
 
-from bulletin.core.board.access.permissions import may_manage_webhooks
+from bulletin.core.board.access.permissions import check_permission, may_manage_webhooks
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.commands import token_id
+from bulletin.core.board.commands import AuthMethod, token_id
+from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import LEGACY_WEBHOOK_DEVICE, TOKEN, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
@@ -53,4 +54,8 @@ def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -
     settings, key = board.settings, token_id(query.key)
     if not (settings.webhooks.name_of(query.channel, key) or settings.logins.token_owner(key, request.time)):
         raise Refusal(Code.NOT_AUTHORIZED)
+    if query.may_post and (hook := settings.get_all(WEBHOOK, query.channel).get(key)):
+        code = check_permission(settings, PUBLISH, hook.name, AuthMethod.WEBHOOK, query.channel, request.time)
+        if code or settings.roles.is_muted(hook.creator, query.channel, request.time):
+            raise Refusal(code or Code.MUTED)
     return Noted()
