@@ -17,7 +17,7 @@ from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.roles.reference_relay import ReferenceRelay
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.key_options import KEYS, check_internal_port
+from bulletin.runtime.key_options import KEYS, announce_missing_keys, check_internal_port
 from bulletin.runtime.option_types import DIRECTORY, Option
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.process import Process, make_process_service
@@ -221,4 +221,5 @@ class Reference(Role):
 
 def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-reference``."""
+    announce_missing_keys(options, "listen")
     return make_process_service(Reference(options), options)

@@ -1,13 +1,13 @@
-"""Tells the servers that other machines can reach their board, so that they close it until its setup.
+"""Tells the servers what other machines can do, so that they close the board until its setup, and ``doctor`` warns.
 
-A server on loopback can't see where the broker, the proxy and the web role listen. But those roles then run
-on its machine, or depend on one that does. So an exposed role binds an abstract socket, which is named after
-the internal port that the servers connect to.
+A server that connects over loopback can't see where else the other roles listen. So an exposed role binds an
+abstract socket, which is named after the internal port that the servers connect to.
 """
 
 import errno
 import socket
 from collections.abc import Iterable, Mapping
+from enum import Enum
 from typing import Any, Final
 
 from bulletin.runtime.option_types import Option, OptionType
@@ -19,6 +19,14 @@ REACHED_AT: Final = Option(
     "where clients reach the board, if this service can't tell, as in a container. Anything but a loopback "
     "host closes the board until its setup",
 )
+
+
+class Exposure(Enum):
+    """The kinds of access that other machines have to a board."""
+
+    USE = "exposed"
+    JOIN = "keyless"
+
 
 _announcements: Final[list[socket.socket]] = []
 """They last as long as the process."""
@@ -36,9 +44,9 @@ def is_behind_proxy(options: Mapping[str, Any]) -> bool:
     return bool(options.get("address") or options.get("hostnames"))
 
 
-def announce_exposure(internal_endpoints: Iterable[str]) -> None:
+def announce_exposure(exposure: Exposure, internal_endpoints: Iterable[str]) -> None:
     """Tell the servers that connect to these endpoints over loopback that their board is exposed."""
-    for name in _socket_names(internal_endpoints):
+    for name in _socket_names(exposure, internal_endpoints):
         announcement = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         try:
             announcement.bind(name)
@@ -50,12 +58,12 @@ def announce_exposure(internal_endpoints: Iterable[str]) -> None:
             _announcements.append(announcement)
 
 
-def is_exposure_announced(internal_endpoints: Iterable[str]) -> bool:
+def is_exposure_announced(exposure: Exposure, internal_endpoints: Iterable[str]) -> bool:
     """Return whether an exposed role on this machine serves the board of these endpoints."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as probe:
-        return any(probe.connect_ex(name) == 0 for name in _socket_names(internal_endpoints))
+        return any(probe.connect_ex(name) == 0 for name in _socket_names(exposure, internal_endpoints))
 
 
-def _socket_names(endpoints: Iterable[str]) -> list[str]:
+def _socket_names(exposure: Exposure, endpoints: Iterable[str]) -> list[str]:
     local = (each for each in endpoints if is_loopback(each) or is_wildcard(each))
-    return [f"\0bulletin-exposed:{each.rpartition(':')[2]}" for each in local]
+    return [f"\0bulletin-{exposure.value}:{each.rpartition(':')[2]}" for each in local]

@@ -7,8 +7,8 @@ from typing import ClassVar, Final
 
 from bulletin import invocation
 from bulletin.core.errors import N_
-from bulletin.runtime import exposure
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.exposure import Exposure, announce_exposure, is_exposed
 from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.private_files import replace_private
@@ -129,6 +129,12 @@ def check_internal_port(options: ProgramOptions, name: str) -> None:
         )
 
 
+def announce_missing_keys(options: ProgramOptions, name: str) -> None:
+    """Tell this machine's servers if any machine can join through the internal port in this option."""
+    if options["keys"] is None and any(map(is_on_network, options[name])):
+        announce_exposure(Exposure.JOIN, options[name])
+
+
 class ServingOptions(ProgramOptions):
     """The options of a role that serves clients.
 
@@ -141,9 +147,10 @@ class ServingOptions(ProgramOptions):
     """The name of the option that holds the endpoints for servers."""
 
     def announce_exposure(self) -> None:
-        """If clients connect from other machines, tell this machine's servers."""
-        if exposure.is_exposed(self, (*self[self.client_endpoints_option], *self["encrypted"])):
-            exposure.announce_exposure(self[self.internal_endpoints_option])
+        """If other machines can connect, tell this machine's servers."""
+        if is_exposed(self, (*self[self.client_endpoints_option], *self["encrypted"])):
+            announce_exposure(Exposure.USE, self[self.internal_endpoints_option])
+        announce_missing_keys(self, self.internal_endpoints_option)
 
     def check(self) -> None:
         check_internal_port(self, self.internal_endpoints_option)

@@ -1,11 +1,14 @@
 """Tests that no role opens an internal port to a network without a decision about keys."""
 
+import os
 from pathlib import Path
+from unittest.mock import Mock
 
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles import broker, proxy, reference, server, web
+from bulletin.runtime import exposure
 from bulletin.runtime.key_options import create_key_file
 from tests.support.key_files import any_key_file
 
@@ -35,6 +38,19 @@ class InternalPortTests(SynchronousTestCase):
                 self.assertIsNone(parse(role, f"{words} --keys=none")["keys"])
                 self.assertIsNone(parse(role, words, BULLETIN_KEYS="none")["keys"])
                 self.assertEqual(parse(role, f"{words} --keys={keys.file}")["keys"].secret, keys.secret)
+
+    def test_server_on_loopback_knows_that_another_role_lacks_keys(self):
+        self.patch(exposure, "_announcements", announcements := [])
+        port = 1024 + os.getpid() % 8000  # It only names the announcement.
+        for (role, template), name in zip(INTERNAL_PORTS, ("broker", "proxy", "reference"), strict=False):
+            self.patch(role, "make_process_service", Mock())
+            self.patch(role, name.title(), Mock())
+            options = parse(server, f"--name=alfa --{name}=127.0.0.1:{port}")
+            for host, expected in ("127.0.0.1", False), ("*", True):
+                role.makeService(parse(role, f"{template.format(host)}:{port} --keys=none"))
+                self.assertIs(options.lacks_keys(), expected, name)
+            while announcements:
+                announcements.pop().close()
 
     def test_local_ports_and_client_ports_need_no_keys(self):
         for role, template in INTERNAL_PORTS:

@@ -5,7 +5,7 @@ from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
-from bulletin.cli.parser import Argument, command
+from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.start_advice import AWAITS_SETUP
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
@@ -18,6 +18,7 @@ from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.core.server.auth.invitation_codes import new_invitation_code
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
+from bulletin.runtime.text_input import can_prompt
 
 POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITE_ONLY: "invite"}
 """The command-line name of each policy, by its name on the wire. The strictest comes last."""
@@ -40,8 +41,9 @@ _DESCRIPTIONS: Final = {
     ),
     Argument(N_("POLICY"), "new_policy", choice(*POLICY_NAMES.values()), optional=True),
     Argument(N_("CODE"), "code", optional=True),
+    options=(YES,),
 )
-async def policy(admin: Admin, new_policy: str | None, code: str | None) -> None:
+async def policy(admin: Admin, new_policy: str | None, code: str | None, *, yes: bool) -> None:
     if code and new_policy != POLICY_NAMES[settings.INVITE_ONLY]:
         raise UsageError(
             N_(
@@ -53,6 +55,12 @@ async def policy(admin: Admin, new_policy: str | None, code: str | None) -> None
     if new_policy == POLICY_NAMES[settings.INVITE_ONLY]:
         code = code or new_invitation_code(token_bytes)
         await send_request(admin, SetSetting("", settings.INVITE, "", "", code))
+    elif new_policy and before.policy == settings.INVITE_ONLY and not before.awaits_setup and can_prompt():
+        warning = N_(
+            "The board is invite-only. With {policy}, anybody who reaches it can read all public channels, "
+            "including their earlier posts."
+        )
+        await admin.warn_and_confirm(warning, yes=yes, policy=new_policy)
     if new_policy is not None:
         chosen = next(each for each, name in POLICY_NAMES.items() if name == new_policy)
         await send_request(admin, SetSetting("", settings.POLICY, "", "", chosen))

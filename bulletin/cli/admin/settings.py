@@ -18,8 +18,10 @@ from bulletin.core.board.settings import (
     GUESSED,
     ITEM_LIMIT,
     ITEM_SHARE,
+    OPEN,
     PAGE_URL,
     PAGE_URL_SOURCE,
+    POLICY,
     RATE_EXEMPT,
     RATE_LIMITED,
     SHARED_QUOTA,
@@ -30,6 +32,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB, TEACHER_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.operations.settings import SetSetting
+from bulletin.roles.server.configured_settings import is_public_url
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import Option, OptionType, choice, integer
@@ -73,6 +76,7 @@ def _parse_url(text: str) -> str:
     Argument(N_("ADDRESS"), "address", OptionType(_parse_url), optional=True),
 )
 async def page(admin: Admin, address: str | None) -> None:
+    was_open = (await fetch_settings(admin))[POLICY] == OPEN
     if address == _AUTO:
         await send_request(admin, SetSetting("", PAGE_URL_SOURCE, "", "", GUESSED))
         admin.show.say(
@@ -86,6 +90,12 @@ async def page(admin: Admin, address: str | None) -> None:
         address=current,
     )
     admin.show.record(page=current or None)
+    if address not in (None, _AUTO) and is_public_url(current) and was_open:
+        template = N_(
+            "Other machines can reach this URL, so the board closes unless its access policy has been chosen. "
+            "To choose open, accounts or invite, run: {command} POLICY"
+        )
+        admin.show.notice(template, command=admin.command("policy"))
 
 
 _UNITS: Final = "KMGT"
@@ -174,7 +184,7 @@ async def limits(
     is_limited, exempted = bool(current.get(RATE_LIMITED)), sorted(current.get(RATE_EXEMPT, ()))
     rows.append((say(N_("rate limit")), "on" if is_limited else "off"))
     rows += [(say(N_("exempt from the rate limit")), escape_controls(name)) for name in exempted]
-    admin.print_table((N_("limit"), N_("size")), rows)
+    admin.show.table((N_("limit"), N_("size")), rows)
     admin.show.record(
         rate=is_limited, exempt=exempted, **{name.replace("-", "_"): limit for name, limit in known.items()}
     )

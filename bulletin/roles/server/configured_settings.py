@@ -3,11 +3,20 @@
 from collections.abc import Callable
 from secrets import token_hex
 
-from bulletin.core.board.settings import GUESSED, INVITE_ONLY, PAGE_URL, PAGE_URL_SOURCE, POLICY
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.settings import CHOSEN, GUESSED, INVITE_ONLY, PAGE_URL, PAGE_URL_SOURCE, POLICY
+from bulletin.core.board.state import BoardState
 from bulletin.core.operations.request_codec import write
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.server.config import CLOSING_LEVEL
+from bulletin.core.server.push.services import split_url
 from bulletin.core.server.server import ServerCore
+
+
+def is_public_url(url: str) -> bool:
+    """Return whether other machines may open a URL of the web UI."""
+    parts = split_url(url)
+    return parts is None or not (parts[0].is_loopback or parts[0].host.endswith(".localhost"))
 
 
 class ConfiguredSettings:
@@ -22,7 +31,7 @@ class ConfiguredSettings:
         self, address: str | None, is_exposure_announced: Callable[[], bool] = lambda: False
     ) -> None:
         self._is_exposure_announced = is_exposure_announced
-        self._address = address
+        self._address, self._has_address = address, address is not None
         self._is_writing = False
 
     def tick(self, server: ServerCore) -> None:
@@ -37,11 +46,19 @@ class ConfiguredSettings:
         # The address goes first: the server is ready once it has a policy, and links need the address then.
         if self._address is not None:
             self._write(server, PAGE_URL, self._address)
-        elif settings.get(POLICY) is None and self._must_close(server, replica.board.level):
+        elif settings.get(POLICY) is None and self._must_close(server, replica.board):
             self._write(server, POLICY, INVITE_ONLY)
 
-    def _must_close(self, server: ServerCore, level: int) -> bool:
-        return server.config.needs_policy(level) or (level >= CLOSING_LEVEL and self._is_exposure_announced())
+    def _must_close(self, server: ServerCore, board: BoardState) -> bool:
+        return server.config.needs_policy(board.level) or (
+            board.level >= CLOSING_LEVEL and self.has_become_exposed(board.settings)
+        )
+
+    def has_become_exposed(self, settings: BoardSettings) -> bool:
+        """Return whether other machines can reach the board in a way that this server's options don't show."""
+        # The web role accepts the host of a chosen URL, which is all that a reverse proxy needs.
+        is_chosen = not self._has_address and settings.get(PAGE_URL_SOURCE) == CHOSEN
+        return (is_chosen and is_public_url(settings.get(PAGE_URL) or "")) or self._is_exposure_announced()
 
     def _write(self, server: ServerCore, setting: str, value: str) -> None:
         self._is_writing = True

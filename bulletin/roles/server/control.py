@@ -113,11 +113,13 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "pinned": listing.pinned,
         "push_failures": pusher.dispatcher.failures(server.now()) if pusher else {},
         "keys": None if server.keys is None else str(server.keys.file),
-        "lacks_keys": server.options["lacks-keys"],
+        "lacks_keys": server.options.lacks_keys(),
         "lacks_policy": replica is not None
         and replica.board.level < CLOSING_LEVEL
         and replica.board.settings.get(POLICY) is None
-        and (server.options["exposed"] or server.options.is_exposure_announced()),
+        and (
+            server.options["exposed"] or server.configured_settings.has_become_exposed(replica.board.settings)
+        ),
     }
 
 

@@ -309,7 +309,7 @@ class Options(ProgramOptions):
                 "as --advertise tcp://10.0.0.2:5561"
             )
         check_internal_port(self, "listen")
-        self._judge_exposure()
+        self["exposed"] = exposure.is_exposed(self, self._endpoints()) or self.is_exposure_announced()
         check_certificates(self["log"])
         check_mail_options(self)
         if self["files"] is not None:
@@ -331,15 +331,19 @@ class Options(ProgramOptions):
 
     def is_exposure_announced(self) -> bool:
         """Return whether a role on this machine serves this board's clients on other machines."""
-        return exposure.is_exposure_announced((*self["broker"], *self["proxy"]))
+        return exposure.is_exposure_announced(exposure.Exposure.USE, (*self["broker"], *self["proxy"]))
 
-    def _judge_exposure(self) -> None:
-        """Derive whether other machines can use the board (``exposed``), and join it (``lacks-keys``)."""
-        self["exposed"] = exposure.is_exposed(self, self["listen"]) or self.is_exposure_announced()
+    def lacks_keys(self) -> bool:
+        """Return whether any machine can join the board, through this server or another role."""
         # Compose has a pool that clients reach elsewhere, and a network that only the board is on.
-        is_contained = self["data-pool"] and self["reached-at"]
-        on_network = any(map(is_on_network, self["listen"]))
-        self["lacks-keys"] = on_network and self["keys"] is None and not is_contained
+        if self["keys"] is not None or (self["data-pool"] and self["reached-at"]):
+            return False
+        is_announced = exposure.is_exposure_announced(exposure.Exposure.JOIN, self._endpoints())
+        return is_announced or any(map(is_on_network, self._endpoints()))
+
+    def _endpoints(self) -> tuple[str, ...]:
+        """Return the board's internal ports that this server knows."""
+        return *self["listen"], *self["broker"], *self["proxy"], self["reference"]
 
     def release(self) -> None:
         """Release the pool's directory and the port."""

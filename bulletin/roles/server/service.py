@@ -115,7 +115,7 @@ class ServerRole(Role):
         self._passwords = PasswordHasher(self._call_from_thread)
         self._summary = ""
         self._drained: Deferred[None] | None = None
-        self._configured_settings = ConfiguredSettings(options["address"], options.is_exposure_announced)
+        self.configured_settings = ConfiguredSettings(options["address"], options.is_exposure_announced)
         self._push: WebPushGateway | None = None
         self._mail: SmtpGateway | None = None
         self._self_check: SelfCheck | None = None
@@ -408,7 +408,7 @@ class ServerRole(Role):
         self._measure_free_space()
         self.core.reference.password_failure = self._passwords.failure
         self.core.tick()
-        self._configured_settings.tick(self.core)
+        self.configured_settings.tick(self.core)
         self._record_etcd_prefix(self.core)
         self.summary_at_start()
         if self._drained is not None and self.core.is_drained(self.now()):

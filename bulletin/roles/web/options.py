@@ -121,7 +121,8 @@ class Options(ProgramOptions):
         if exposure.is_exposed(self, [f"{TCP}{self['listen']}"]):
             brokers = filter(is_loopback, self["broker"])
             exposure.announce_exposure(
-                endpoint_at_offset(each, SERVERS_PORT_OFFSET, "--broker") for each in brokers
+                exposure.Exposure.USE,
+                (endpoint_at_offset(each, SERVERS_PORT_OFFSET, "--broker") for each in brokers),
             )
 
     def check(self) -> None:

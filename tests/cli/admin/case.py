@@ -7,6 +7,7 @@ import tempfile
 from io import BytesIO
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import MagicMock
 from urllib.parse import parse_qs
 
 from twisted.internet.defer import Deferred, fail
@@ -77,10 +78,9 @@ class AdminCase(SynchronousTestCase):
     def role_of(self, server):
         reason = server.core.not_ready_reason()
         return SimpleNamespace(
-            options={
-                "name": server.name,
-                "lacks-keys": self.lacks_keys,
-            },
+            options=MagicMock(
+                __getitem__=lambda _, key: {"name": server.name}[key], lacks_keys=lambda: self.lacks_keys
+            ),
             core=server.core,
             administer=server.core.administer,
             handle_request=server.core.admin_request,

@@ -1,5 +1,10 @@
 """What ``policy`` and ``user … remove`` say about the ways in that remain."""
 
+from unittest.mock import AsyncMock
+
+from bulletin.cli import foreground_job
+from bulletin.cli.admin import policy as policy_command
+from bulletin.cli.admin.command_runner import Admin
 from tests.cli.admin.case import AdminCase
 
 
@@ -22,6 +27,21 @@ class AccessAdviceTests(AdminCase):
         self.cluster.leader.replica.board.settings.set("politica", "", "", "convite")
         self.assertIn("policy open", self.run_command("policy"))
         self.assertNotIn("policy open", self.run_command("policy", "invite"))
+
+    def test_policy_asks_at_a_terminal_before_it_lets_strangers_read(self):
+        for module in policy_command, foreground_job:
+            self.patch(module, "can_prompt", lambda: True)
+        self.patch(Admin, "ask_yes_or_no", AsyncMock(return_value=False))
+        self.cluster.leader.replica.board.settings.set("politica", "", "", "convite")
+        for line, status, expected in (
+            ("open", 0, "open"),  # It has only awaited its setup.
+            ("invite", 0, "invite"),
+            ("accounts", 1, "invite"),
+            ("open", 1, "invite"),
+            ("accounts --yes", 0, "accounts"),
+        ):
+            self.run_command("policy", *line.split(), status=status)
+            self.assertEqual(self.records("policy"), [{"policy": expected}], line)
 
     def test_removal_says_how_to_end_each_invitation(self):
         teacher = self.account("prof")

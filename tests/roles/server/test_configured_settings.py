@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.links import LinkKind
-from bulletin.core.board.settings import INVITE_ONLY, OPEN, PAGE_URL, POLICY
+from bulletin.core.board.settings import GUESSED_PAGE_URL, INVITE_ONLY, OPEN, PAGE_URL, POLICY
 from bulletin.core.operations import request_codec
 from bulletin.core.operations.people import CreateLink
 from bulletin.core.operations.settings import SetSetting
@@ -18,9 +18,9 @@ KEY = "k" * 32
 class ClosedBoard(MemoryCluster):
     requires_policy = True
 
-    def run_roles(self, seconds):
+    def run_roles(self, seconds, address=ADDRESS):
         """Run the servers together with what their newly started roles add to the core."""
-        roles = {server: ConfiguredSettings(ADDRESS) for server in self.servers}
+        roles = {server: ConfiguredSettings(address) for server in self.servers}
         for _ in range(int(seconds / TICK)):
             for server, settings in roles.items():
                 settings.tick(server.core)
@@ -69,6 +69,24 @@ class ExposedBoardTests(SynchronousTestCase):
         board.restart_with(is_exposed=True)
         self.assertGreaterEqual(board.leader.replica.board.level, CLOSING_LEVEL)
         self.assertEqual(board.ask("channels")["channels"], ["geral"])
+
+
+class PageUrlTests(SynchronousTestCase):
+    def test_board_closes_once_somebody_chooses_a_url_that_other_machines_can_open(self):
+        board = ClosedBoard(seed=1)
+        board.requires_policy = False
+        board.form()
+        for setting, url, policy in (
+            (GUESSED_PAGE_URL, "http://10.0.0.1:5559", OPEN),
+            (PAGE_URL, "http://127.0.0.1:8080", OPEN),
+            (PAGE_URL, "https://board.localhost/a", OPEN),
+            (PAGE_URL, ADDRESS, INVITE_ONLY),
+            (POLICY, OPEN, OPEN),
+        ):
+            body = request_codec.write(SetSetting("", setting, "", "", url), clock=0, timestamp=1.0, id=url)
+            board.leader.core.admin_request(body, lambda _: None)
+            board.run_roles(2, address=None)
+            self.assertEqual(board.leader.replica.board.settings.policy, policy, url)
 
 
 class ClosedUntilSetupTests(SynchronousTestCase):

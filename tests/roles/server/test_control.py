@@ -7,7 +7,7 @@ import stat
 import tempfile
 from pathlib import Path
 from types import SimpleNamespace
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock, MagicMock, Mock
 
 from twisted.internet import reactor
 from twisted.logger import capturedLogs, formatEvent
@@ -83,7 +83,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
     return SimpleNamespace(
-        options={"name": name, "lacks-keys": False},
+        options=MagicMock(__getitem__=lambda _, key: {"name": name}[key], lacks_keys=lambda: False),
         holds_upgrade=False,
         reactor=reactor,
         health=lambda: Health(True, "Ready."),

@@ -101,6 +101,7 @@ class OptionsTests(SynchronousTestCase):
             (network, True),
             ("--listen=127.0.0.1,10.0.0.2", True),
             ("--address=board.example.org", True),
+            ("--broker=10.0.0.2", True),
             (f"{network} --reached-at=127.0.0.55", False),
             (f"{network} --reached-at=[::1]", False),
             *(
@@ -115,10 +116,11 @@ class OptionsTests(SynchronousTestCase):
         for words, expected in (
             ("", False),
             ("--listen=10.0.0.2", True),
+            *((f"--{role}=10.0.0.2", True) for role in ("broker", "proxy", "reference")),
             ("--listen=10.0.0.2 --reached-at=10.0.0.1", True),
             (f"--listen=10.0.0.2 --keys={keys}", False),
         ):
-            self.assertEqual(self.parse("--name=alfa", *words.split())["lacks-keys"], expected, words)
+            self.assertEqual(self.parse("--name=alfa", *words.split()).lacks_keys(), expected, words)
 
     def test_data_directory_requires_a_name(self):
         self.assertIn("--name", self.usage_error("--listen", "tcp://127.0.0.1:0"))
