@@ -123,6 +123,7 @@ class AuthorityTests(ScreenCase):
         self.teacher.driver.refresh()
         wait_for_text(self.teacher, "#title", channel)
         self.teacher.find("#settings-open").click()
+        self.teacher.find("#settings")
 
     def confirm_change(self, screen, is_changed):
         button = self.teacher.find(CONFIRM)

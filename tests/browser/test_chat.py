@@ -288,6 +288,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#found .exact button").click()
         bia.expect_text(".found .text").to_equal("terceira aula")
         bia.find("#topic").click()
+        bia.find("#settings")
         bia.driver.switch_to.active_element.send_keys("Conversa longa", Keys.ENTER)
         bia.wait_until_gone("#settings")
         bia.wait_until(lambda: bia.find("#topic").text == "Conversa longa", "the topic")
@@ -339,6 +340,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#private")
         bia.send_posts("Bem-vindas")
         bia.find("#settings-open").click()
+        bia.find("#settings")
         bia.run("""
             const send = fetch, later = new Promise((resolve) => (window.answer = resolve));
             fetch = (...request) => later.then(() => send(...request));
@@ -358,6 +360,7 @@ class WalkthroughTests(BrowserCase):
         ana.send_posts("Posso?")
         ana.find("#notice.problem")
         ana.find("#settings-open").click()
+        ana.find("#settings")
         ana.expect(lambda: ana.find_all("#settings-form")[0].is_displayed()).to_be_absent()
         ana.expect(lambda: len(ana.find_all("#members li"))).to_equal(2)
         ana.expect(

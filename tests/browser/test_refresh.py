@@ -175,6 +175,7 @@ class RefreshTests(BrowserCase):
         ana.expect(ana.post_numbers).not_to_contain(1)
         ana.press_action(ana.find("[data-key='post 159']"), "reply")
         ana.find("#settings-open").click()
+        ana.find("#settings")
         with outage():
             self.write("edit", channel=channel, seq=1, message="quoted anew")
             self.write("delete", channel=channel, seq=158)

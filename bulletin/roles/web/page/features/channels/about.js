@@ -43,6 +43,7 @@ export class About {
     dialog.querySelector('#members')?.before(
       element('section', {}, element('h3', {}, say('pins')), pins.list()),
       element('section', {}, element('h3', {}, say('files')), this.#files));
+    pins.show();
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }

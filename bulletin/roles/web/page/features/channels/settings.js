@@ -28,22 +28,13 @@ export class Settings {
     find('settings-form').before(...this.roster.forms, this.space.element);
     this.about = new About(this.dialog, board, topic.pins);
     this.dialog.addEventListener('click', ({ target }) => target.closest('.text a:not([target])') && this.close());
-    find('settings-open').onclick = () => this.#open();
-    const edit = () => {
-      find('settings-form').scrollIntoView();
-      find('settings-topic').focus();
-    };
-    find('settings-edit').onclick = edit;
-    find('topic').onclick = () => {
-      this.#open();
-      if (!topic.settings.topico) edit();
-    };
+    find('settings-edit').onclick = () => this.edit();
     this.dialog.addEventListener('close', () => (topic.listsAll = false));
     find('settings-delete').onclick = () => this.#delete();
     onSubmit(find('settings-form'), this.view, (channel) => this.#save(channel));
   }
 
-  #open() {
+  open() {
     find('settings-form').reset();
     for (const problem of this.dialog.querySelectorAll('.error')) problem.textContent = '';
     this.roster.reset();
@@ -51,6 +42,11 @@ export class Settings {
     this.dialog.scrollTop = 0;
     this.about.open(this.topic.channel);
     this.show();
+  }
+
+  edit() {
+    find('settings-form').scrollIntoView();
+    find('settings-topic').focus();
   }
 
   close() {

@@ -10,9 +10,9 @@ import { withChannelEvent } from '../../model/channel-settings.js';
 import { PINS, placeKey } from '../../model/places.js';
 import { involvesGuest } from '../../model/names/guests.js';
 import { showGuests } from '../../widgets/guests/header.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { Pins } from '../pins/pins.js';
 import { showSpaceButton } from '../../widgets/space-buttons.js';
-import { Settings } from './settings.js';
 
 export class Topic {
   /**
@@ -32,7 +32,20 @@ export class Topic {
       loaded: () => [...((board.isOffline && board.recent.places.get(this.#pinsKey)?.items) || []), ...loaded()],
       keep: (items) => board.isOffline || board.recent.keep(this.#pinsKey, { items }),
     });
-    this.dialog = new Settings(this, board);
+    find('settings-open').onclick = () => this.#openDialog();
+    find('topic').onclick = async () => {
+      if (await this.#openDialog() && !this.settings.topico) this.dialog.edit();
+    };
+  }
+
+  /** Opens "About this channel", whose scripts are loaded at its first use. Returns whether it did. */
+  async #openDialog() {
+    const { channel } = this;
+    const module = await orOfferReload(import('./settings.js'));
+    if (!module || channel !== this.channel) return false;
+    this.dialog ??= new module.Settings(this, this.board);
+    this.dialog.open();
+    return true;
   }
 
   get #pinsKey() {
@@ -45,7 +58,7 @@ export class Topic {
     this.channel = name[0] === '#' ? name.slice(1) : '';
     this.settings = {};
     this.listsAll = false;
-    this.dialog.close();
+    this.dialog?.close();
     this.show();
     return this.load();
   }
@@ -143,12 +156,12 @@ export class Topic {
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
     showSpaceButton(this.board, this.channel);
-    showGuests(this.settings);
+    showGuests(this.settings, () => this.#openDialog());
     find('settings-open').hidden = !roles || this.#isGroup;
     if (roles) this.board.setDetails(this.channel, this.settings);
     const copied = this.board.isOffline && !roles && this.board.details.get(this.channel);
     this.pins.follow(this.channel, copied ? { fixados: copied.pins } : this.settings, isEvent);
-    this.dialog.show();
+    this.dialog?.show();
     this.changed();
   }
 }

@@ -8,13 +8,15 @@ import { openSpace } from '../space-buttons.js';
 const button = element('button',
   { type: 'button', id: 'guests-open', className: 'plain guest-badge', 'aria-haspopup': 'dialog', hidden: true });
 
-/** @param {ChannelSettings} settings */
-export function showGuests({ total_visitantes: number = 0, espaco: space, grupo: isGroup }) {
+/**
+ * @param {ChannelSettings} settings
+ * @param {() => Promise<boolean>} openDialog Opens the channel's dialog, and returns whether it did.
+ */
+export function showGuests({ total_visitantes: number = 0, espaco: space, grupo: isGroup }, openDialog) {
   patch(button, { hidden: !number || Boolean(isGroup), textContent: say('guests', { number }) });
-  button.onclick = () => {
-    if (space) return openSpace(space);
-    find('settings-open')?.click();
-    find('members')?.scrollIntoView();
+  button.onclick = async () => {
+    if (space) openSpace(space);
+    else if (await openDialog()) find('members')?.scrollIntoView();
   };
   if (!button.isConnected) find('space-open')?.after(button);
 }
