@@ -63,8 +63,9 @@ class SetupTests(SchoolCase):
 
     def test_it_is_finished_step_by_step_while_an_upgrade_is_held(self):
         self.head.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": HOLD_UPGRADE})
-        self.fill_in("escola")
-        click(self.head, "#setup > button")
+        self.fill_in("equipe")
+        self.head.expect_text("#purposes").not_to_contain("guests")
+        click(self.head, "#setup [value=escola]", "#setup > button")
         self.head.find("#invite-shortcut")
         self.assert_whole_school()
 
@@ -90,9 +91,11 @@ class SetupTests(SchoolCase):
             self.write("eva", "publish", channel="avisos", message="oi")
         refused.exception.close()
 
-    def test_an_open_board_keeps_its_webhooks(self):
+    def test_an_open_board_keeps_its_webhooks_and_is_promised_no_guests(self):
         self.fill_in("equipe")
+        self.head.expect_text("#purposes").to_contain("guests")
         click(self.head, "#setup summary", "#setup [value=aberto]")
+        self.head.expect_text("#purposes").not_to_contain("guests")
         self.head.wait_until_gone("#earlier-webhooks:not([hidden])")
         click(self.head, "#setup > button")
         self.head.wait_for_channels()

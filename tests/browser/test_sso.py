@@ -86,6 +86,12 @@ class SsoTests(SsoCase):
         space = self.api.write("create_space", token=self.root, space="7A")["space"]
         self.api.write("create_link", token=self.root, kind="join", space=space, key=JOIN_KEY)
         joao = self.person("joão")
+        visit = {"kind": "invite", "guest": True, "channels": ["geral"], "key": "v" * 22}
+        self.api.write("create_link", token=self.root, **visit)
+        joao.open(f"/#invite={visit['key']}")
+        joao.find("#sso-login")
+        joao.expect_text("#login").to_contain("#geral")
+        joao.driver.get("about:blank")
         joao.open(f"/#join={JOIN_KEY}")
         joao.find("#sso-login")
         self.check_screen(joao, "sso-login")

@@ -7,6 +7,7 @@ import { suggest } from '../../../bulletin/roles/web/page/features/composer/sugg
 import { badgeDrawing } from '../../../bulletin/roles/web/page/features/inbox/badges.js';
 import { missedInChannel, missedInPrivate } from '../../../bulletin/roles/web/page/features/composer/reach.js';
 import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
+import { findTeachersIn } from '../../../bulletin/roles/web/page/model/names/teachers.js';
 
 const PEOPLE = new Set(['ana', 'bia', 'caio']);
 setDisplayNames(Object.fromEntries([...PEOPLE].map((user) => [user, user])));
@@ -22,6 +23,16 @@ test('a bare @ offers those who wrote last, and @all to those who may use it', (
   assert.deepEqual(offered('@all', ['allan']), ['@all', '@allan']);
   assert.deepEqual(offered('@', ['All']), ['@All', '@todos']);
   assert.deepEqual(offered('```\n@', ['ana']), []);
+});
+
+test('guests from outside a channel are offered after the colleagues', (t) => {
+  const profiles = new Map(['sa', 'sam', 'sid'].map((name) => [name, { guest: true }]));
+  findTeachersIn({ settings: {}, profiles });
+  t.after(() => findTeachersIn(undefined));
+  const people = () => ['sa', 'sam', 'sara', 'sid'];
+  const sources = { people, members: () => ['sid'], recent: () => [], mayMentionAll: () => false };
+  const offered = (before) => suggest(before, sources).suggestions.map(({ user }) => user);
+  assert.deepEqual([offered('@s'), offered('@sa')], [['sid', 'sara', 'sa', 'sam'], ['sa', 'sara', 'sam']]);
 });
 
 test('a writer is told of each kind of mention that reaches nobody', () => {

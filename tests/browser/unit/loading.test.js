@@ -69,6 +69,18 @@ async function loaded(t, replaced = assert.fail) {
   return { board, store, loader };
 }
 
+test('a page that gets the focus learns that a held upgrade is finished, and then stops asking', async (t) => {
+  const { mock } = t.mock.method(globalThis, 'addEventListener');
+  const { board, store } = await loaded(t);
+  const [, focus] = mock.calls.find((call) => call.arguments[0] === 'focus').arguments;
+  board.answers.unread = { conversations: [], level: 26 };
+  for (const requests of [['unread'], []]) {
+    focus();
+    await board.pass(30, 3);
+    assert.deepEqual([board.takeOperations(), store.supports('GUEST')], [requests, true]);
+  }
+});
+
 test('each event causes only the requests that it calls for, at once or spread out', async (t) => {
   const { board, store } = await loaded(t);
   displayName('a');

@@ -286,7 +286,14 @@ test("a visit opens from the copy, but another user's, an outdated or an expired
   openTab(t).read('#Área 1', 1);
   await wait();
   const copy = browser.values.get('copy');
+  const asGuestFor = (seconds) => {
+    const state = structuredClone(copy.state);
+    state.fields.settings.visitante_ate = Date.now() / 1000 + seconds;
+    return { state };
+  };
   for (const [changes, isUsed] of [
+    [asGuestFor(1), true],
+    [asGuestFor(-1), false],
     [{ savedAt: Date.now() - AGE_MAX_MS + 1 }, true],
     [{ savedAt: Date.now() - AGE_MAX_MS }, false],
     [{ user: 'Zé Sá Jr' }, false],

@@ -78,6 +78,8 @@ export class Loader {
     });
     store.onChange((change) => this.#follow(change));
     reloadWhenSightChanges(store, this.reloadSoon);
+    // No event says that a held upgrade is finished, but the count has the board's level.
+    addEventListener('focus', () => store.isLoaded && !store.supports('GUEST') && this.recountSoon());
     onEtcdFull(() => this.#loadLocally());
   }
 

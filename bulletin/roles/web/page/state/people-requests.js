@@ -27,7 +27,7 @@ export function ignoreFailure(error) {
  * @param {Store} store
  * @param {Requests.FindPeople} fields
  */
-export const askForPeople = ({ user }, fields) => write('find_people', { user, ...fields }, { board: '' });
+const askForPeople = ({ user }, fields) => write('find_people', { user, ...fields }, { board: '' });
 
 /** @type {typeof askForPeople} Also caches the people. */
 export const findPeople = (store, fields) => store.directory.fill(() => askForPeople(store, fields));

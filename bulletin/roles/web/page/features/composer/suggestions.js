@@ -5,6 +5,7 @@ import { JOINING_SCRIPT, complete, fold, insideLast, wordsOf } from '../../basic
 import { maskFormulas, mayEndInFormula } from '../../model/formatting/formulas.js';
 import { UNSPACED, timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, nameToMention, namesOf } from '../../model/names/directory.js';
+import { isGuest } from '../../model/names/teachers.js';
 import { EMOJI } from '../../widgets/emoji/table.js';
 import { say } from '../inbox/sentences.js';
 
@@ -59,7 +60,7 @@ function skipsWordsOf(name, typed) {
 
 /**
  * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last,
- * and by the channel's members.
+ * and by the channel's members. Other guests come last, since they probably can't read it.
  * @param {string} typed
  * @param {Sources} sources
  */
@@ -72,7 +73,8 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] 
   const found = new Set(fitting.flatMap((name) => users.get(name) ?? []));
   const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
   const inside = new Set(members?.());
-  const preferred = [...recent(), ...[...found].filter((user) => inside.has(user)), ...best];
+  const preferred = [...recent(), ...[...found].filter((user) => inside.has(user)),
+    ...[...best, ...found].filter((user) => !isGuest(user)), ...best];
   const ordered = new Set([...exact, ...preferred.filter((user) => found.has(user)), ...found]);
   const ranked = insideLast([...ordered], typed, namesOf).slice(0, MOST).map((user) => {
     const label = displayName(user);

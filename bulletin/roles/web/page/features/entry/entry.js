@@ -63,7 +63,7 @@ export async function identify(known, refused, arrived) {
     setup: async () => (await import('./setup.js')).setUp(link, valid, known ?? ''),
     reset: () => screens.resetPassword(link, valid.which, known, valid.mailed),
     invite: async () => login(refused, link.key,
-      valid.guests && { greeting: (await import('../../widgets/guests/terms.js')).greetGuest(valid.guests) }),
+      valid.guests && (await import('../../widgets/guests/terms.js')).greetGuest(valid.guests)),
   }[link.kind]();
   return { user, isChecked: true, isReset: link.kind === 'reset' };
 }

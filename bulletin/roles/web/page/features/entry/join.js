@@ -53,8 +53,9 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
     // The tab keeps the link, and its next user may not be the one who opened it.
     const decline = { type: 'button', id: 'decline-join', className: 'plain', onclick: declineLink };
     find('login-form')?.append(element('button', decline, say('decline')));
-    const ssoGreeting = say('onlyAccounts', { space });
-    const greeting = say('anybody', { space }) + (guests ? ` ${say('asGuest')}` : '');
+    const terms = guests ? ` ${say('asGuest')}` : '';
+    const ssoGreeting = say('onlyAccounts', { space }) + (guests?.sso_members ? '' : terms);
+    const greeting = say('anybody', { space }) + terms;
     user = await login('', key, createsAccounts ? { ssoGreeting, greeting }
       : { ssoGreeting, greeting: ssoGreeting, refusal: say('noAccount') });
   }

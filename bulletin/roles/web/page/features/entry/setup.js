@@ -98,7 +98,7 @@ export async function setUp({ key }, checked, knownUser) {
   // This form has a field for the policy, so a school's proposal is made there.
   const choice = purposeChoice({ politica: 'convite' }, (purpose) => {
     if (purpose === 'escola') policies.querySelector('[value=convite]').checked = true;
-  }, true);
+  }, () => Boolean(takesSettings) && policies.querySelector('[value=convite]').checked, true);
   const earlier = earlierWebhooks(webhooks);
   const accounts = earlierAccounts(checked);
   const revokes = () => isFirst && earlier.revokes();
@@ -151,6 +151,7 @@ export async function setUp({ key }, checked, knownUser) {
     const accepted = choice.accepted();
     const chosenPolicy = policies.querySelector(':checked').value;
     const joiners = `${say('whoMayJoin')} ${say(chosenPolicy)}.`;
+    choice.explain();
     earlier.follow(chosenPolicy);
     accounts.follow(chosenPolicy);
     const number = accepted.size;

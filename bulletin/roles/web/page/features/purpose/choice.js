@@ -1,7 +1,7 @@
 // @ts-check
 // The question what the board is for, and the settings that each answer proposes.
 
-import { element } from '../../basics/dom.js';
+import { element, patch } from '../../basics/dom.js';
 import { say } from './sentences.js';
 
 /**
@@ -37,19 +37,24 @@ const proposalsFor = (purpose, settings) => PROPOSALS[purpose].filter(
 /**
  * @param {AccountSettings} settings The board's current ones.
  * @param {(purpose: Purpose) => void} changed
+ * @param {() => boolean} admitsGuests Call `explain` when its answer changes.
  * @param {boolean} isSetup Only the setup has a first channel.
  */
-export function purposeChoice(settings, changed, isSetup = false) {
+export function purposeChoice(settings, changed, admitsGuests, isSetup = false) {
   let chosen = settings.finalidade;
   /** @type {{proposal: Proposal, box: HTMLInputElement}[]} */
   let offers = [];
   const proposals = element('fieldset', { id: 'proposals', className: 'ticks', hidden: true });
   const effect = element('small', { role: 'status' });
+  const explain = () => {
+    const guests = chosen === 'equipe' && admitsGuests() ? ` ${say('linksCreateGuests')}` : '';
+    patch(effect, { textContent: chosen ? say(`${chosen}Effect`) + guests : '' });
+  };
 
   /** @param {Purpose} purpose */
   const choose = (purpose) => {
     chosen = purpose;
-    effect.textContent = say(`${purpose}Effect`);
+    explain();
     const checked = purpose !== settings.finalidade; // Otherwise an administrator has declined them before.
     offers = proposalsFor(purpose, { ...settings, anuncios: !isSetup }).map((proposal) =>
       ({ proposal, box: element('input', { type: 'checkbox', value: proposal[0], checked }) }));
@@ -67,6 +72,7 @@ export function purposeChoice(settings, changed, isSetup = false) {
   if (chosen) choose(chosen);
   return {
     fields: [element('fieldset', { id: 'purposes', className: 'choice' }, legend, ...answers, effect), proposals],
+    explain,
     purpose: () => /** @type {Purpose} */ (chosen),
     accepted: () => new Map(offers.filter(({ box }) => box.checked).map(({ proposal }) => proposal)),
   };

@@ -45,7 +45,7 @@ async function askForPurpose(admin) {
   const choice = purposeChoice(settings, (purpose) => {
     teachers.field.hidden = !hasTeachers(purpose);
     opens.hidden = !linksCreateGuests || purpose === 'equipe';
-  });
+  }, () => admitsGuests(admin.account.board));
   showForm(admin, [element('p', {}, say('purposeHelp')), ...choice.fields, opens, teachers.field], async () => {
     const [purpose, accepted] = [choice.purpose(), choice.accepted()];
     if (hasTeachers(purpose)) await teachers.save(); // first, so that an unticked person never has the badge

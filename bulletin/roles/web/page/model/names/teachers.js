@@ -54,6 +54,9 @@ export function spaceSentenceTable(table, forClasses, forTeams = {}) {
 /** @param {Replies.Profile} [person] */
 export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);
 
+/** @param {string} user */
+export const isGuest = (user) => Boolean(board?.profiles.get(user)?.guest);
+
 /** @param {Post} post Returns the profile of the person who wrote it here, under their own name. */
 export const authorOf = ({ src, user, bot, imported, anonymous }) =>
   (bot || imported || anonymous ? undefined : board?.profiles.get(src ?? user));

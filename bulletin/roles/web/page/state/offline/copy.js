@@ -33,6 +33,12 @@ const CROWD_LAG_MAX = 1000; // log entries
  * @property {RecentPosts['places']} places
  */
 
+/** @param {Copy} copy Offline, no refusal tells a guest that their access has ended. */
+function expiryOf({ savedAt, state }) {
+  const { visitante_ate: end } = /** @type {AccountSettings} */ (state.fields.settings);
+  return Math.min(savedAt + AGE_MAX_MS, end ? 1000 * end : Infinity);
+}
+
 export const wipeCopy = () => Promise.all([database.remove(KEY), clearPrivateCaches()]);
 
 export class OfflineCopy {
@@ -87,9 +93,7 @@ export class OfflineCopy {
   async #read() {
     /** @type {Copy | undefined} */
     const copy = await database.get(KEY);
-    if (copy?.format === FORMAT && copy.user === this.store.user && Date.now() - copy.savedAt < AGE_MAX_MS) {
-      return copy;
-    }
+    if (copy?.format === FORMAT && copy.user === this.store.user && Date.now() < expiryOf(copy)) return copy;
     if (copy) await wipeCopy();
     return null;
   }

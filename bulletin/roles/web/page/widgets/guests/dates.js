@@ -3,12 +3,12 @@
 
 import { element } from '../../basics/dom.js';
 import { dateFormatter, language } from '../../basics/locale.js';
+import { toField } from '../../model/local-time.js';
 
 const format = dateFormatter(language, { dateStyle: 'medium' });
 
 /** @param {Date} day */
-const fieldValue = (day) =>
-  new Date(Date.UTC(day.getFullYear(), day.getMonth(), day.getDate())).toISOString().slice(0, 10);
+const fieldValue = (day) => toField(day).slice(0, 10);
 
 /** @param {number} end In seconds since the epoch. */
 export const lastDay = (end) => format.format((end - 1) * 1000);

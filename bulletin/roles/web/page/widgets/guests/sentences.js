@@ -9,7 +9,7 @@ export const say = sentenceTable({
   createsGuestsOfSpace: 'New accounts are guests, who can read only this space’s channels.',
   createsIdleGuests: 'New accounts are guests, who can read no channel until its owner adds them.',
   lastDayIs: 'The last day is {date}.',
-  ssoMembers: 'Whoever single sign-on admits is a member, and can read all public channels.',
+  ssoMembers: 'Users admitted by single sign-on are members, and can read all public channels.',
   invited: 'You are invited as a guest, and will be able to read: {channels}.',
   // an invitation
   guests: 'Guests',
@@ -29,6 +29,8 @@ export const say = sentenceTable({
   membership: 'Membership',
   isMember: 'A member can read all public channels.',
   isGuest: 'A guest reads only the channels to which they were added.',
+  inChannels: 'Their channels: {channels}',
+  inNoChannel: 'They are in no channel.',
   makeGuest: 'Make a guest',
   makeGuestQuestion: 'Make {name} a guest?',
   makeGuestHelp: '{name} will keep only the channels and spaces to which they were added, '

@@ -39,8 +39,9 @@ export async function spaceLinkTerms(board) {
   return { channels: [], sso_members: (await read('sso')).join_as === 'members' };
 }
 
-/** @param {Replies.GuestTerms} terms Returns the greeting for whoever opens a guest's invitation. */
+/** @param {Replies.GuestTerms} terms Returns the login's greetings for whoever opens a guest's invitation. */
 export function greetGuest(terms) {
   const channels = terms.channels.map((channel) => `#${readable(channel)}`).join(', ');
-  return paragraph(say(channels ? 'invited' : 'createsIdleGuests', { channels }), endOf(terms));
+  const greeting = paragraph(say(channels ? 'invited' : 'createsIdleGuests', { channels }), endOf(terms));
+  return { greeting, ssoGreeting: greeting };
 }

@@ -4,6 +4,8 @@
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
+import { say as sayOfNames } from '../../model/names/sentences.js';
+import { isGuest } from '../../model/names/teachers.js';
 import { repair } from '../../model/pasting/repair.js';
 import { ignoreFailure, readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
@@ -288,7 +290,9 @@ export class PeoplePicker {
   #suggest() {
     const typed = this.input.value.trim();
     this.#search.update(typed.replace(/^@/, '') || (this.#search.isFiltered ? '' : null));
-    this.#offer(typed || this.options.browses ? this.#offerable(typed).slice(0, SUGGESTED) : []);
+    const users = typed || this.options.browses ? this.#offerable(typed) : [];
+    if (!typed) users.sort((a, b) => Number(isGuest(a)) - Number(isGuest(b))); // a course outnumbers its lab
+    this.#offer(users.slice(0, SUGGESTED));
     const isEmpty = typed && !this.#suggested.length && this.options.browses;
     const nobody = this.#search.isFiltered ? 'nobodyReachable' : 'nobody';
     this.#nobody.textContent = isEmpty ? say(this.#search.gap ?? nobody) : '';
@@ -315,12 +319,13 @@ export class PeoplePicker {
   /** @param {string[]} users */
   #offer(users) {
     this.#suggested = users;
-    const rows = users.map((user) => ({ user, key: `${user} ${displayName(user)}` }));
+    const rows = users.map((user) => ({ user, key: `${user} ${displayName(user)} ${isGuest(user)}` }));
     arrange(this.#list, rows, (/** @type {{user: string}} */ { user }) =>
       element('li', { role: 'option', 'data-user': user, onclick: () => this.#choose(user) },
         avatar(user),
         element('bdi', {}, displayName(user)),
-        element('bdi', { className: 'muted' }, displayName(user) === user ? '' : user),
+        element('bdi', { className: 'muted' },
+          [displayName(user) !== user && user, isGuest(user) && sayOfNames('guest')].filter(Boolean).join(' · ')),
         element('small', { className: 'muted' })));
     [...this.#list.children].forEach((option, index) => (option.id = `${this.#list.id}-${index}`));
     this.#showNotes();
