@@ -5,9 +5,9 @@ import { setImmediate as settled } from 'node:timers/promises';
 import { REFUSED, UNAVAILABLE, fakeBoard, range } from './board.js';
 import { load, newStore, post, reply } from './page.js';
 
-const { BLANK, DraftStorage, HomeState, MUTED, QUOTE_CHARACTERS_MAX, findTeachersIn, session } =
+const { BLANK, DraftStorage, HomeState, MUTED, QUOTE_CHARACTERS_MAX, session } =
   await load('basics/limits', 'basics/storage', 'state/home/home', 'state/writing/draft',
-    'state/writing/draft-storage', 'model/levels', 'model/names/teachers');
+    'state/writing/draft-storage', 'model/levels');
 
 const summary = (waiting, last = 0) =>
   ({ replies: last && 1, last, answered: last > 0, waiting_since: waiting });
@@ -325,18 +325,16 @@ test("a question's wait begins with the follow-up, or with its reopening", async
     [{ count: 2, isCut: false }, { count: 0, isCut: false }]);
 });
 
-/** Opens the Home of a team's member. `write` leaves drafts in threads, and returns the number of reads. */
-function teamsHome(t) {
+/** Opens Home. `write` leaves drafts in threads, and returns the number of reads. */
+function homeWithDrafts(t) {
   const board = fakeBoard(t, {
     home: EMPTY,
     mentions: { messages: [] },
     history: ({ since }) => ({ messages: [post(Number(since) + 1)] }),
   });
-  const store = newStore(99, { settings: { finalidade: 'equipe' } });
-  findTeachersIn(store);
+  const store = newStore(99);
   const drafts = new DraftStorage(session, store.user);
   t.after(() => {
-    findTeachersIn(undefined);
     for (const place of drafts.places()) drafts.write(place, BLANK);
   });
   const home = Object.assign(new HomeState(store, () => []), { isOpen: true });
@@ -350,7 +348,7 @@ function teamsHome(t) {
 }
 
 test("a draft shows its thread's first post, which only a new draft reads again", async (t) => {
-  const { store, write, shown } = teamsHome(t);
+  const { store, write, shown } = homeWithDrafts(t);
   await write([1]);
   await write([2]);
   assert.deepEqual([await write([2]), shown()], [0, [1, 2]]);
@@ -358,8 +356,15 @@ test("a draft shows its thread's first post, which only a new draft reads again"
   assert.deepEqual(shown(), [undefined, 2]);
 });
 
+test("a draft does not give away the user's anonymous question", async (t) => {
+  const { store, write, shown } = homeWithDrafts(t);
+  store.settings.minhas_anonimas = ['Área 1 1'];
+  await write([1, 2]);
+  assert.deepEqual(shown(), [undefined, 2]);
+});
+
 test("the offline copy has the first posts of the drafts' threads, which a copy from 1.5.0 lacks", async (t) => {
-  const { store, home, write } = teamsHome(t);
+  const { store, home, write } = homeWithDrafts(t);
   await write([2]);
   const { drafts, ...older } = structuredClone(home.snapshot());
   for (const [snapshot, seq] of [[{ ...older, drafts }, 2], [older, undefined]]) {
@@ -370,7 +375,7 @@ test("the offline copy has the first posts of the drafts' threads, which a copy 
 });
 
 test('all threads with a draft are listed, but only 30 of their posts are read', async (t) => {
-  const { write, shown } = teamsHome(t);
+  const { write, shown } = homeWithDrafts(t);
   await write(range(1, 31));
   assert.deepEqual(shown(), [...range(1, 30), undefined]);
   assert.equal(await write([32]), 0);

@@ -4,7 +4,8 @@ import test from 'node:test';
 import { LOGGED_OUT, REFUSED, UNAVAILABLE, fakeBoard } from './board.js';
 import './navigator.js';
 
-Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '' } });
+Object.assign(globalThis,
+  { window: {}, location: new URL('http://board/'), document: { cookie: '' }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Outbox }, { write }, { local }, { Store }, { Loader }, { database }] = await Promise.all(
   ['state/writing/outbox.js', 'api/ask.js', 'basics/storage.js', 'state/store.js', 'state/loader.js', 'basics/database.js'].map(

@@ -566,6 +566,7 @@ export class Chat {
     const name = this.conversation?.name;
     find('conversation').classList.toggle('archived', this.board.isArchived(name));
     showReadOnly(this.board, this.topic, name);
+    this.composer.showStranded();
   }
 
   /**

@@ -1,6 +1,6 @@
 // Files that people choose, drop or paste. They go to the board while their owner still writes.
 
-import { CLOSE, FILE, arrange, element, find, icon } from '../../basics/dom.js';
+import { CLOSE, FILE, arrange, element, find, icon, patch } from '../../basics/dom.js';
 import { FILES_PER_POST as MOST } from '../../basics/limits.js';
 import { say } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
@@ -113,12 +113,12 @@ export class Attachments {
   show() {
     const draft = this.drafts.get(this.here());
     const items = draft.files;
-    find('attached').hidden = !items.length;
+    patch(find('attached'), { hidden: !items.length });
     const [line, state] = [find('attached-state'), this.#state(draft)];
     const isNewState = line.textContent !== state;
     if (isNewState) line.textContent = state; // else a screen reader would repeat it
     const hasOriginals = draft.audience !== 'anonymous' && items.some(({ prepared }) => prepared?.original);
-    find('whole').parentElement.hidden = !hasOriginals;
+    patch(find('whole').parentElement, { hidden: !hasOriginals });
     find('whole').checked = draft.sendsOriginals;
     arrange(find('attached').querySelector('ul'), items, (item) => this.#row(item), (row, item) => {
       const [sign, about, progress, consent, retry, describe] = row.children;

@@ -174,17 +174,23 @@ export class Composer {
     if (repliesTo && draft.audience === 'named' && this.board.hasAskedAnonymously(repliesTo)) {
       return drafts.update(place, { audience: 'anonymous' }); // which renders again
     }
-    find('composer').dataset.audience = draft.audience;
+    patch(find('composer'), { 'data-audience': draft.audience });
     patch(find('send-later'), { hidden: !hasLater(this.board) });
     this.scheduled.show(this.name);
     this.attachments.show();
-    this.stranded.show([this.editing?.text, draft.title, draft.text, ...draft.files.map(({ label }) => label.name)]);
+    this.showStranded();
     this.ask.show(place);
     this.followUp.show(draft, Boolean(this.chain || post));
     if (post !== this.shownAnswered) this.#renderAnswered(post); // not for each keystroke
     if (this.editing || this.text.value === draft.text) return;
     this.text.value = draft.text;
     this.#fitText();
+  }
+
+  /** Call it also when the field has been hidden or shown. */
+  showStranded() {
+    const draft = this.draft && find('conversation').matches('.archived, .only-reads') && this.drafts.get(this.draft);
+    this.stranded.show(draft ? [this.editing?.text, draft.title, draft.text, ...draft.files.map(({ label }) => label.name)] : []);
   }
 
   /** Has a post edited. The draft waits. */

@@ -32,7 +32,7 @@ export class Home {
   #refresh = element('button', { type: 'button', className: 'plain' }, say('refresh'));
   #notice = element('p', { id: 'home-notice', hidden: true }, this.#status, this.#refresh);
   #empty = element('div', { className: 'empty', hidden: true },
-    icon(CHECK), element('h2'), element('p', { className: 'muted' }));
+    icon(CHECK), element('h2', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
   #unfold = element('button', { type: 'button', id: 'home-anonymous', className: 'plain' }, say('anonymous'));
   #columns = element('div', { className: 'columns' });
   #next = element('button', { type: 'button', id: 'home-next', hidden: true });
@@ -189,7 +189,7 @@ export class Home {
     if (hasMentions) this.#drawMentions([...waiting, ...mine]);
     this.sections.drafts.show(this.state.drafts.threads.map((thread) => draftRow(board, thread)));
     this.later.show();
-    this.#drawChannels();
+    if (hasMentions) this.#drawChannels(); // else the mentions would push its rows from under a finger
     const isFilled = [...this.#columns.children].map((each) => each.querySelector('section:not([hidden])'));
     this.#columns.classList.toggle('three', isFilled.every(Boolean));
     this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
@@ -247,10 +247,6 @@ export class Home {
       .sort((a, b) => board.shown(a).localeCompare(board.shown(b)))
       .map((name) => conversationRow(board, name, unread.count(name), false));
     this.sections.channels.show(rows, { first: FEW_CHANNELS });
-    const [, heading, help] = this.#empty.children;
-    const state = names.length ? 'nothingForYou' : 'empty';
-    if (heading.textContent === say(state)) return;
-    [heading.textContent, help.textContent] = [say(state), say(`${state}Help`)];
   }
 
   #drawPrivate() {

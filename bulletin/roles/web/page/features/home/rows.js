@@ -140,7 +140,7 @@ export const conversationRow = (board, name, count, isForUser) => ({
   version: `${count} ${board.shown(name)}`,
   draw: () => {
     const title = name === `@${board.user}` ? sayOfSidebar('notes') : board.shown(name);
-    return headline(span('name', name[0] === '@' ? avatar(name.slice(1)) : '', title), count, isForUser);
+    return headline(name[0] === '@' ? span('name', avatar(name.slice(1)), title) : title, count, isForUser);
   },
 });
 

@@ -18,8 +18,6 @@ export const say = sentenceTable({
   resolve: 'Mark as resolved',
   empty: 'You are up to date',
   emptyHelp: 'Announcements, private messages, mentions and replies appear here.',
-  nothingForYou: 'Nothing new for you',
-  nothingForYouHelp: 'Some conversations have unread posts. They are marked in the list of channels.',
   offline: 'No connection. Newer messages may be missing.',
   outdated: 'There may be newer messages.',
   unchecked: 'Some questions have not been checked yet, and may be waiting.',

@@ -1,7 +1,7 @@
 // @ts-check
 // The composer's options in a thread: a note on anonymity, and what the reply does to the question's state.
 
-import { element, find } from '../../basics/dom.js';
+import { element, find, patch } from '../../basics/dom.js';
 import { BLANK, hasContent } from '../../state/writing/draft.js';
 import { say } from './sentences.js';
 
@@ -49,10 +49,10 @@ export class FollowUpOptions {
   offer(offer) {
     this.#offer = offer;
     const waits = this.defaultOutcome === 'waiting';
-    this.#buttons.hidden = !offer || offer === 'staff';
+    patch(this.#buttons, { hidden: !offer || offer === 'staff' });
     // A :has() selector across the list would restyle all posts for each new one.
     find('prompt')?.classList.toggle('replaced', !this.#buttons.hidden && hasContent(this.#draft));
-    this.#choice.hidden = offer ? offer !== 'staff' : !waits; // a restored choice is always visible
+    patch(this.#choice, { hidden: offer ? offer !== 'staff' : !waits }); // a restored choice is always visible
     this.#keeps.checked = waits;
     this.#solved.classList.toggle('outlined', waits);
     this.#waiting.classList.toggle('outlined', !waits);
@@ -64,7 +64,7 @@ export class FollowUpOptions {
    */
   show(draft, isReply) {
     this.#draft = draft;
-    this.#note.hidden = !(isReply && draft.audience === 'anonymous');
+    patch(this.#note, { hidden: !(isReply && draft.audience === 'anonymous') });
     this.#buttons.classList.toggle('ready', hasContent(draft));
     this.offer(this.#offer);
   }

@@ -1,8 +1,7 @@
 // @ts-check
-// The threads in which a member of a team has a draft.
+// The threads in which the user has a draft.
 
 import { ignoreRefusal, read } from '../../api/ask.js';
-import { isTeam } from '../../model/names/teachers.js';
 import { parsePlace, placeKey } from '../../model/places.js';
 import { placesWithDrafts } from '../writing/draft-storage.js';
 import { LiveRows, keyOf } from './live-rows.js';
@@ -26,15 +25,18 @@ export class ThreadDrafts {
     });
   }
 
-  /** `post` is the thread's first post, unless it is deleted, blocked or not loaded. */
+  /**
+   * `post` is the thread's first post, unless it is deleted, blocked or not loaded.
+   * Screens get projected, so the user's own anonymous question is left out too.
+   */
   get threads() {
-    const { channels, user } = this.store;
-    if (!isTeam()) return [];
+    const { channels, user, hasAskedAnonymously } = this.store;
     const posts = new Map(this.rows.all.map(({ post }) => [keyOf(post), post]));
     return [...new Set(placesWithDrafts(user))].flatMap((key) => {
       const { name, root } = parsePlace(key);
       if (!root || !channels.has(name.slice(1))) return [];
-      return { key, name, seq: root, post: posts.get(key) ?? this.#copied(name, root) };
+      const post = posts.get(key) ?? this.#copied(name, root);
+      return { key, name, seq: root, post: post && hasAskedAnonymously(post) ? undefined : post };
     });
   }
 
