@@ -22,7 +22,7 @@ from bulletin.core.errors import N_, Refusal
 from bulletin.core.languages import ENGLISH, PORTUGUESE, primary_subtag
 from bulletin.system import SYSTEM
 
-__all__ = ["DOMAIN", "LANGUAGES", "LOCALE_DIRECTORY", "N_", "Language", "UserError"]
+__all__ = ["DOMAIN", "LANGUAGES", "LOCALE_DIRECTORY", "N_", "WEEKDAYS", "Language", "UserError"]
 
 DOMAIN: Final = "bulletin"
 
@@ -35,6 +35,10 @@ _LOCALES: Final = {ENGLISH: ENGLISH} | {
 """The directory of each language's catalogue, such as ``pt_BR`` for ``pt``. English needs none."""
 
 LANGUAGES: Final = tuple(_LOCALES)
+
+WEEKDAYS: Final = (
+    N_("Monday"), N_("Tuesday"), N_("Wednesday"), N_("Thursday"), N_("Friday"), N_("Saturday"), N_("Sunday"),
+)  # fmt: skip
 
 _LOCALE_VARIABLES: Final = ("LC_ALL", "LC_MESSAGES", "LANG")
 

@@ -1,4 +1,4 @@
-"""What the commands share about guests: their end date, and what a link lets its holder read."""
+"""Parses and prints a guest's end date, and describes the access that a link grants."""
 
 from collections.abc import Callable
 from datetime import date, datetime, time, timedelta
@@ -76,5 +76,5 @@ def say_what_link_opens(show: Printer, terms: GuestTerms | None, label: Callable
         show.notice(N_("Their access ends at {time}."), time=format_end(terms.until))
     if terms.sso_members:
         show.notice(
-            N_("Whoever single sign-on admits is a member instead, and can read all public channels.")
+            N_("Users admitted by single sign-on are members instead, and can read all public channels.")
         )

@@ -7,6 +7,7 @@ from typing import Final
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, Printer
 from bulletin.core.errors import N_
+from bulletin.i18n import WEEKDAYS
 from bulletin.runtime.errors import UsageError
 from bulletin.transport.endpoints import quote_input
 
@@ -14,10 +15,6 @@ _DURATION: Final = re.compile("[0-9]+[a-z]+", re.IGNORECASE)
 _TIME_OF_DAY: Final = re.compile("[0-9]{1,2}:[0-9]{2}")
 _DATE_AND_TIME: Final = re.compile("[0-9-]+[Tt ][0-9].*")
 """A date alone would mean midnight, which nobody expects."""
-
-_WEEKDAYS: Final = (
-    N_("Monday"), N_("Tuesday"), N_("Wednesday"), N_("Thursday"), N_("Friday"), N_("Saturday"), N_("Sunday"),
-)  # fmt: skip
 
 
 def read_time(host: CommandContext, text: str) -> float:
@@ -58,7 +55,7 @@ def _wall_clock(seconds: float, zone: tzinfo | None) -> datetime:
 def describe_time(show: Printer, seconds: float, weekly_zone: str = "") -> str:
     """Return a time with its weekday and offset, which show a slip in the date or the zone."""
     local = datetime.fromtimestamp(seconds, UTC).astimezone(show.zone)
-    text = f"{show.translate(_WEEKDAYS[local.weekday()])} {local.isoformat(' ', 'seconds')}"
+    text = f"{show.translate(WEEKDAYS[local.weekday()])} {local.isoformat(' ', 'seconds')}"
     if not weekly_zone:
         return text
     return show.translate(N_("{time}, then every week ({zone})"), time=text, zone=weekly_zone)

@@ -27,6 +27,7 @@ from bulletin.client.arguments import (
     argument_after_post,
     check_seq,
     clean_text,
+    in_channel_or_inbox,
     locate,
     reject_posts,
     wrong_type,
@@ -586,17 +587,8 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
     async def _replace_text(self, name: str, seq: int, text: str, *, in_inbox: bool = False) -> None:
         request = requests.EditPost(self.user, in_inbox, name, seq, text, self.secret or self._default_secret)
-        try:
-            await self.ask(request, replies.Amended)
-        except Refused as refused:
-            if refused.refusal.code is not Code.NO_SUCH_CHANNEL:
-                raise
-            try:  # users and channels never share a name, so try the inbox
-                await self.ask(attrs.evolve(request, inbox=True), replies.Amended)
-            except Refused as other:
-                if other.refusal.code is not Code.NO_SUCH_USER:
-                    raise
-                raise refused from None
+        private = attrs.evolve(request, inbox=True)
+        await in_channel_or_inbox(lambda each: self.ask(each, replies.Amended), request, private)
 
     async def _edited_message(
         self, text: str, lookup: Awaitable[Published | None], *, keep_mention: bool = False
@@ -640,17 +632,12 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         :param channel: the post's channel. For a private message, pass the name of its recipient, which is
             your own name if you received it.
         """
+        stream, inbox = Stream(StreamKind.CHANNEL, channel), Stream(StreamKind.INBOX, channel)
         if channel == self.user:
-            return await self.fetch(Stream(StreamKind.INBOX, channel), seq)
-        try:
-            return await self.fetch(Stream(StreamKind.CHANNEL, channel), seq)
-        except Refused as refused:
-            if refused.refusal.code is not Code.NO_SUCH_CHANNEL or not self.user:
-                raise
-            try:
-                return await self.fetch(Stream(StreamKind.INBOX, channel), seq)
-            except Refused as other:
-                raise (refused if other.refusal.code is Code.NO_SUCH_USER else other) from None
+            return await self.fetch(inbox, seq)
+        if not self.user:
+            return await self.fetch(stream, seq)
+        return await in_channel_or_inbox(partial(self.fetch, seq=seq), stream, inbox)
 
     async def received(self, sender: str, seq: int) -> Published:
         """Return a private message from this sender, by its number in the user's inbox.

@@ -1,12 +1,17 @@
 """Checks and normalizes the arguments of `Board`'s methods."""
 
+from collections.abc import Awaitable, Callable
 from inspect import isawaitable
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
+from bulletin.client.connection import Refused
 from bulletin.core.client.streams import Stream
+from bulletin.core.errors import Code
 from bulletin.core.operations.replies import Posted
 from bulletin.core.wire.publications import Published
 from bulletin.runtime.text_input import PLAIN_POSTS, decode, strip_terminal_sequences
+
+T = TypeVar("T")
 
 NUMBER_AFTER_POST: Final = "A post already has its number. Leave that argument out."
 
@@ -50,6 +55,19 @@ def locate(post: object) -> tuple[Stream, int]:
     if not (isinstance(post, Published | Posted) and post.stream):
         raise wrong_type("a post, the result of posting one, or a channel and a post's number", post)
     return Stream(post.kind, PermanentName(post.stream)), post.seq
+
+
+async def in_channel_or_inbox(ask: Callable[[Any], Awaitable[T]], in_channel: object, in_inbox: object) -> T:
+    """Ask about a channel, or else about the inbox of that name. Users and channels never share a name."""
+    try:
+        return await ask(in_channel)
+    except Refused as refused:
+        if refused.refusal.code is not Code.NO_SUCH_CHANNEL:
+            raise
+        try:
+            return await ask(in_inbox)
+        except Refused as other:
+            raise (refused if other.refusal.code is Code.NO_SUCH_USER else other) from None
 
 
 def check_seq(seq: Any) -> Any:

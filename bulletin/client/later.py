@@ -9,7 +9,7 @@ from typing import Any, TypeVar, Unpack
 
 import attrs
 
-from bulletin.client.arguments import check_seq, clean_text, reject_posts, wrong_type
+from bulletin.client.arguments import check_seq, clean_text, in_channel_or_inbox, reject_posts, wrong_type
 from bulletin.client.attachments import with_attachment_lines
 from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import AnyResult, Refused
@@ -91,16 +91,8 @@ class LaterOperations(CommunityOperations):
     async def _ask_about_post(
         self, request: requests.SavePost | requests.RemindOfPost, expected: type[AnyResult]
     ) -> AnyResult:
-        try:
-            return await self.ask(request, expected)
-        except Refused as refused:
-            if refused.refusal.code is not Code.NO_SUCH_CHANNEL:
-                raise
-            try:  # Users and channels never share a name.
-                return await self.ask(attrs.evolve(request, channel="", receiver=request.channel), expected)
-            except Refused as other:
-                is_unknown = other.refusal.code is Code.NO_SUCH_USER
-                raise (refused if is_unknown else other) from None
+        private = attrs.evolve(request, channel="", receiver=request.channel)
+        return await in_channel_or_inbox(lambda each: self.ask(each, expected), request, private)
 
     async def saved(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> SavedPage:
         """Return the saved posts, the latest saved first. ``before`` is the ``number`` of the last one seen."""
@@ -187,7 +179,7 @@ class LaterOperations(CommunityOperations):
         await self.ask(request() if at is None else request(at=_seconds(at), time_zone=_zone_of(at)), Noted)
 
     async def send_scheduled(self, number: int) -> Posted:
-        """Send a scheduled post now, even a stopped one. A weekly one keeps its next time."""
+        """Send a scheduled post now, even a stopped one. A weekly one then goes on."""
         post = await self.scheduled_post(number)
         posted = await self.ask(requests.SendScheduled(self.user, number), Posted)
         kind = StreamKind.CHANNEL if post.channel else StreamKind.INBOX

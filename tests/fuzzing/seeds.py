@@ -271,7 +271,7 @@ def _replies() -> Iterator[bytes]:
 
 def _publications() -> Iterator[bytes]:
     for kind in (CHANNEL, INBOX):
-        for form in ({}, {"bell": True}, {"flat_only": True}):
+        for form in ({}, {"flat_only": True}):
             yield publication_frames(*publications.write_post(post(kind, sent="2026-01-01"), **form))
     for frames in publications.write_heads([Head(CHANNEL, "geral", 7), Head(INBOX, "ana", 1)], 9, 1.5):
         yield publication_frames(*frames)
@@ -382,8 +382,9 @@ def _reference_scenarios() -> Iterator[bytes]:
 
 
 def _reader_scenarios() -> Iterator[bytes]:
-    def publication_step(seq: int, **form: bool) -> bytes:
-        return b"\0" + publication_frames(*publications.write_post(post(seq=seq, id=f"k:{seq}"), **form))
+    def publication_step(seq: int, **changes: None) -> bytes:
+        one = published(post(seq=seq, id=f"k:{seq}"), **changes)
+        return b"\0" + publication_frames(*publications.write_post(one))
 
     def page(*seqs: int, more: bool = False) -> bytes:
         posts = tuple(published(post(seq=seq, id=f"k:{seq}")) for seq in seqs)
@@ -410,7 +411,7 @@ def _reader_scenarios() -> Iterator[bytes]:
     yield join_steps(
         [
             page(more=True),
-            publication_step(2, bell=True),
+            publication_step(2, message=None),
             tick,
             b"\4none",
             tick,

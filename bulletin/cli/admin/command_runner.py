@@ -1,7 +1,7 @@
 """The global options of ``bulletin-admin``, and the job that runs a command and sets the exit status."""
 
 import shlex
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from threading import Event
 from typing import Any, ClassVar, TypeVar
@@ -111,13 +111,6 @@ class Admin(CommandJob):
     def print_item(self, template: str, **values: object) -> None:
         """Translate a message, and print it as a list item."""
         self.show.line("- " + escape_controls(self.show.language.translate(template, **values)))
-
-    def print_table(self, headings: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
-        """Print a table with aligned columns.
-
-        :param headings: the column headings, marked for translation.
-        """
-        self.show.table(headings, rows)
 
     async def run_in_thread(self, work: Callable[[ProgressCallback], T]) -> T:
         """Run a long operation in a thread, and show its progress on a terminal.

@@ -92,7 +92,7 @@ class Preview:
         return {"people": people, "other_lines": lines(None)}
 
     def print_people(self, names: Iterable[str]) -> None:
-        self._admin.print_table(_HEADINGS, (row for name in names for row in self._rows(name)))
+        self._admin.show.table(_HEADINGS, (row for name in names for row in self._rows(name)))
 
     def _rows(self, name: str) -> Iterator[tuple[str, ...]]:
         """Yield a row for each line that names a user, or one row if an unfinished erasure added the user."""

@@ -51,7 +51,7 @@ def _print_people(admin: Admin, people: Iterable[TeacherOrOwner]) -> None:
         )
         is_teacher = admin.show.translate(N_("yes") if each.is_teacher else N_("no"))
         rows.append((each.name, each.display_name, is_teacher, ", ".join(each.spaces) or "-"))
-    admin.print_table((N_("user"), N_("display name"), N_("teacher"), N_("spaces")), rows)
+    admin.show.table((N_("user"), N_("display name"), N_("teacher"), N_("spaces")), rows)
 
 
 @command(

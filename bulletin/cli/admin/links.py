@@ -158,7 +158,7 @@ async def _list_links(admin: Admin) -> None:
         cells = user or "-", creator or "-", format_time(link.expires), _readable(admin, link)
         rows.append((link.id, admin.show.translate(kind), *cells))
     if rows:
-        admin.print_table(("ID", N_("kind"), N_("user"), N_("created by"), N_("expires"), N_("opens")), rows)
+        admin.show.table(("ID", N_("kind"), N_("user"), N_("created by"), N_("expires"), N_("opens")), rows)
     else:
         admin.show.say(N_("There are no links."))
 

@@ -72,7 +72,7 @@ def _print_cut(admin: Admin, disks: Sequence[SurvivingData], best: SurvivingData
         for at, encoded in dropped_commands(best.entries, cut)
     ]
     admin.print_item(N_("A cut at {position} drops these commands:"), position=format_position(cut.start))
-    admin.print_table((N_("position"), N_("command"), N_("user"), N_("target")), rows)
+    admin.show.table((N_("position"), N_("command"), N_("user"), N_("target")), rows)
     doubtful = may_have_acknowledged(disks, best, cut.start)
     fields = "position", "kind", "user", "target"
     admin.show.record(

@@ -63,7 +63,7 @@ async def servers(admin: Admin) -> None:
         N_("entries behind"),
         N_("state"),
     )
-    admin.print_table(headings, rows)
+    admin.show.table(headings, rows)
     for server in cluster.servers:
         if server.problem is not None:
             problem = translate_problem(server.problem, admin.show.language)

@@ -37,7 +37,7 @@ async def storage(admin: Admin, top: int) -> None:
 
     spaces = nlargest(top, await _fetch_spaces(admin), key=lambda each: (each.file_bytes, each.posts))
     show.line("")
-    admin.print_table(
+    admin.show.table(
         (N_("space"), N_("attachments"), N_("posts"), N_("archived")),
         (
             (
@@ -62,7 +62,7 @@ async def storage(admin: Admin, top: int) -> None:
         top, (each for each in totals.accounts if each.file_bytes), key=lambda each: each.file_bytes
     )
     show.line("")
-    admin.print_table(
+    admin.show.table(
         (N_("user"), N_("attachments")), ((each.name, format_size(each.file_bytes)) for each in accounts)
     )
     for account in accounts:

@@ -49,7 +49,7 @@ async def upgrade(admin: Admin, finish: bool) -> None:
         level=cluster.level, held=is_held, step=step.name.lower(), machine=machine, servers=rows
     )
     headings = N_("machine"), N_("server"), N_("running"), N_("installed")
-    admin.print_table(headings, ([cell or "?" for cell in row.values()] for row in rows))
+    admin.show.table(headings, ([cell or "?" for cell in row.values()] for row in rows))
     if finishes:
         admin.show.say(N_("The upgrade is finished. The board is at level {level}."), level=cluster.level)
         if closes:

@@ -54,7 +54,7 @@ async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: s
         )
         for webhook in reply.webhooks
     ]
-    admin.print_table(("ID", N_("channel"), N_("name"), N_("created by"), N_("created")), rows)
+    admin.show.table(("ID", N_("channel"), N_("name"), N_("created by"), N_("created")), rows)
     if reply.more:
         admin.show.say(N_("There are more webhooks. List those of one channel with --channel."))
 

@@ -122,7 +122,7 @@ async def group(session: Session, user: tuple[str]) -> None:
     await enter(session, channel)
 
 
-@command("sair-do-grupo", "leave-group", N_("leave this group conversation for good"))
+@command("sair-do-grupo", "leave-group", N_("leave this group conversation permanently"))
 async def leave_group(session: Session) -> None:
     channel = session.outbox.require_channel()
     if channel not in await session.board.groups():

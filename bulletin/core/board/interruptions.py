@@ -1,4 +1,4 @@
-"""What becomes of scheduled posts when their destination or their author's logins end, or the board's past changes.
+"""Stops or rewinds scheduled posts after a deletion, an erasure, revoked logins, a restore or a wrong date.
 
 None of this needs a gate, since no level before 26 stores a scheduled post.
 """

@@ -41,7 +41,7 @@ class StoredLink(NamedTuple):
 
 
 class GuestInvitation(NamedTuple):
-    """What an invitation gives the guests that it creates.
+    """The channels and the end date of the guests that an invitation creates.
 
     :param until: when their access ends, or 0 if it doesn't.
     """

@@ -4,7 +4,7 @@ import re
 from typing import Final
 
 _NO_DATE: Final = re.compile(r"[-\u2013\u2014]+$|1900\D0?1\D0?1\b|0?1\D0?1\D1900\b")
-"""What exports have for an enrolment without an end: a dash, or the first day of 1900."""
+"""Matches exports' placeholders for a missing end date: a dash, or the first day of 1900."""
 
 _LOCAL_DATE: Final = re.compile(r"(\d\d?)[/.-](\d\d?)[/.-](\d{2,4})")
 _YEAR_FIRST_DATE: Final = re.compile(r"(\d{4})[/.-](\d\d?)[/.-](\d\d?)|(\d{4})(\d\d)(\d\d)\b")

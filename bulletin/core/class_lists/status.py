@@ -1,4 +1,4 @@
-"""What a cell's `keyword` says about whether somebody is still enrolled."""
+"""Maps a cell's `keyword` to an enrolment status."""
 
 import re
 from collections import Counter

@@ -12,7 +12,7 @@ Between clients and the board::
     refusals        error replies
     fields          declarative encoding and validation
     timestamps      the timestamps that clients send
-    publications    posts, bells (posts without their text), head beacons and elections
+    publications    posts, head beacons and elections
     machines        how a client asks a broker for the board's machines
     pacing          the size of the chunks in which files travel
 

@@ -1,8 +1,7 @@
-"""The topics and bodies that servers publish: posts, bells, head beacons, changes, presence and elections.
+"""The topics and bodies that servers publish: posts, head beacons, changes, presence and elections.
 
 The body of a post has its fields twice, because existing clients read either form: flat, and again under
-``service`` and ``data``. History items have only the flat form. A *bell* is a post without its text, which
-the reader fetches by ``seq``.
+``service`` and ``data``. History items have only the flat form.
 
 The topics of all other publications start with a zero byte, which no name can contain. The exception is the
 announcement of a new leader, whose topic existing clients rely on.
@@ -415,16 +414,12 @@ _DATA_OF_CHANNEL: Final = ("user", "channel", "message", "timestamp", "clock")
 _DATA_OF_USER: Final = ("src", "user", "dst", "message", "timestamp", "clock")
 
 
-def write_post(post: Post | Published, *, flat_only: bool = False, bell: bool = False) -> Frames:
+def write_post(post: Post | Published, *, flat_only: bool = False) -> Frames:
     """Encode a post as a publication.
 
     :param flat_only: whether to omit ``service`` and ``data`` (``--publications flat``).
-    :param bell: whether to omit the text.
     """
     fields = to_flat_fields(post)
-    if bell:
-        fields.pop("message", None)
-        fields.pop("mencao_resposta", None)
     if not flat_only:
         in_channel = post.kind is StreamKind.CHANNEL
         names = _DATA_OF_CHANNEL if in_channel else _DATA_OF_USER

@@ -13,15 +13,11 @@ from urllib.parse import quote
 from bulletin.core.errors import N_
 from bulletin.core.input_checks.chosen_text import LAYOUT_CONTROLS
 from bulletin.core.server.mail.gateway import Confirmation, Mail, ResetOffer, Section, Summary, Trial
-from bulletin.i18n import Language
+from bulletin.i18n import WEEKDAYS, Language
 from bulletin.roles.mail.options import Sender
 
 _UNFOLDED: Final = SMTP.clone(max_line_length=998)
 """With the default limit, Python encodes a long ``List-Unsubscribe``, which mail providers then ignore."""
-
-_WEEKDAYS: Final = (
-    N_("Monday"), N_("Tuesday"), N_("Wednesday"), N_("Thursday"), N_("Friday"), N_("Saturday"), N_("Sunday"),
-)  # fmt: skip
 
 
 def encode_mail(mail: Mail, sender: Sender) -> bytes:
@@ -92,7 +88,7 @@ def _section_texts(section: Section, page: str, language: Language) -> Iterator[
 def _time_text(at: datetime, language: Language) -> str:
     return language.translate(
         N_("{weekday} {year}-{month}-{day} at {time}"),
-        weekday=language.translate(_WEEKDAYS[at.weekday()]),
+        weekday=language.translate(WEEKDAYS[at.weekday()]),
         year=f"{at:%Y}",
         month=f"{at:%m}",
         day=f"{at:%d}",

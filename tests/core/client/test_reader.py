@@ -1,5 +1,6 @@
 """Tests that the reader delivers every post once and in order, despite lost, repeated, reordered or forged publications."""
 
+import attrs
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -232,7 +233,7 @@ class FollowTests(SynchronousTestCase):
 
     def test_post_published_without_its_text_is_fetched(self):
         (one,) = self.harness.write()
-        self.harness.reader.receive(*write_post(one, bell=True))
+        self.harness.publish(attrs.evolve(one, message=None))
         self.harness.answer_all_pages()
         self.assertEqual(
             [event.post.message for event in self.harness.events if isinstance(event, Delivered)], ["oi"]

@@ -102,9 +102,9 @@ class PostTests(SynchronousTestCase):
     def test_uncertainty_is_null_if_the_clock_was_never_synchronised(self):
         self.assertIsNone(msgpack.unpackb(write_post(post(uncertainty=None))[1])["incerteza"])
 
-    def test_notification_that_only_announces_a_new_post_omits_the_posts_text(self):
+    def test_post_without_its_text_is_read_back(self):
         for flat_only in (False, True):
-            frames = write_post(post(), flat_only=flat_only, bell=True)
+            frames = write_post(published(post(), message=None), flat_only=flat_only)
             self.assertNotIn("olá".encode(), frames[1])
             self.assertEqual(read(*frames), published(post(), message=None))
 

@@ -101,7 +101,7 @@ def _show_channels(admin: Admin, plan: Plan, target: Target) -> None:
             (channel.name, *map(str, counts.values()), *days, admin.show.translate(_READERS[readers]))
         )
     headings = N_("channel"), N_("posts"), N_("replies"), N_("reactions"), N_("files")
-    admin.print_table((*headings, N_("first"), N_("last"), N_("readable by")), rows)
+    admin.show.table((*headings, N_("first"), N_("last"), N_("readable by")), rows)
     for channel in plan.channels:
         if target.fills_existing(plan, channel):
             template = N_("#{channel} exists and has never had a post, so it takes the imported history.")
@@ -138,7 +138,7 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
         rows.append(tuple(map(escape_controls, cells)))
     if rows:
         admin.show.line("")
-        admin.print_table((N_("author"), N_("in the export"), N_("posts"), N_("account")), rows)
+        admin.show.table((N_("author"), N_("in the export"), N_("posts"), N_("account")), rows)
 
 
 def _show_mentioned(admin: Admin, plan: Plan) -> None:
@@ -150,7 +150,7 @@ def _show_mentioned(admin: Admin, plan: Plan) -> None:
             rows.append((escape_controls(name), escape_controls(_describe(person))))
     if rows:
         admin.show.line("")
-        admin.print_table((N_("without posts"), N_("in the export")), rows)
+        admin.show.table((N_("without posts"), N_("in the export")), rows)
 
 
 def _describe(person: Person) -> str:

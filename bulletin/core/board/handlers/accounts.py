@@ -315,7 +315,7 @@ def _issue_token(
 
 
 def _check_account(settings: BoardSettings, actor: Actor, new_token: NewToken) -> None:
-    """Only whoever has proven the password is told that a guest's access has ended."""
+    """Verify the password before revealing that a guest's access has ended."""
     if new_token.checked_verifier_hash != settings.users.verifier_hash(actor.user):
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     if settings.guests.has_ended(actor.user, actor.time):

@@ -98,7 +98,7 @@ def new_account_refusal(board: BoardState, link: JoinLink, user: str) -> Refusal
     settings = board.settings
     if not link.creates_accounts(settings):
         return Refusal(Code.WRONG_INVITE, "user", Reason.LINK_NEEDS_ACCOUNT)
-    # Whoever claims an existing name becomes the author of its posts.
+    # Claiming an existing name also claims its posts.
     if settings.policy == INVITE_ONLY and board.has_user(user) and not link.claims_names(settings):
         return Refusal(Code.NAME_IN_USE, "user", Reason.NAME_NEEDS_RESET_LINK)
     return None

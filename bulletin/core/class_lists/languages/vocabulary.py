@@ -1,4 +1,4 @@
-"""What a language may tell the readers of lists."""
+"""The schema of a language's vocabulary for class lists."""
 
 from typing import NamedTuple
 

@@ -20,7 +20,7 @@ WAKE_UP_LEVEL: Final = 26
 
 
 class Strangers:
-    """What publications may name. Whoever reaches a proxy gets them, so that is what a stranger may read."""
+    """Decides what publications may name. Subscribers are unauthenticated, so they count as strangers."""
 
     def __init__(self, board: BoardState) -> None:
         self._board: Final = board

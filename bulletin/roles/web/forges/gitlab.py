@@ -15,7 +15,7 @@ _CHANGES: Final = {
     "approved": Action.APPROVED,  # the last approval that was required
 }
 _TOPICS: Final = {"merge_request": Thing.MERGE_REQUEST, "issue": Thing.ISSUE, "commit": Thing.COMMIT}
-"""What a posted comment may be about. A snippet is missing, because it may be private in a public project."""
+"""The objects whose comments are posted. Snippets are omitted, since they may be private in a public project."""
 
 _SECRET_FLAGS: Final = ("object_attributes.confidential", "object_attributes.internal", "issue.confidential")
 _PUBLIC: Final = 20
