@@ -12,6 +12,7 @@ from selenium.common.exceptions import StaleElementReferenceException, WebDriver
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.webelement import WebElement
 
 from tests.browser import chromium
@@ -30,6 +31,27 @@ IS_DISPLAYED = files("selenium.webdriver.remote").joinpath("isDisplayed.js").rea
 FIRST_DISPLAYED = """
     if (!window.isDisplayed) return false;
     return [...document.querySelectorAll(arguments[0])].find((each) => window.isDisplayed(each)) ?? null;
+"""
+CLICK_POINT = """
+    const [element] = arguments;
+    if (document.hidden || element.matches('option')) return null;
+    const before = JSON.stringify(element.getBoundingClientRect());
+    await new Promise(requestAnimationFrame);
+    const box = element.getBoundingClientRect();
+    if (element.getClientRects().length !== 1 || JSON.stringify(box) !== before) return null;
+    const [x, y] = [box.x + box.width / 2, box.y + box.height / 2].map(Math.floor);
+    const isOnTop = (height) => element.contains(document.elementFromPoint(x, height));
+    return [box.top + 1, y, box.bottom - 1].every(isOnTop) ? { x, y } : null;
+"""
+"""The middle of an element that is at rest, uncovered and in view."""
+
+FOCUS_FIELD = """
+    const [field] = arguments;
+    if (!['text', 'textarea', 'password', 'search'].includes(field.type) || field === document.activeElement) return;
+    if (!field.checkVisibility({ opacityProperty: true, visibilityProperty: true }) || field.disabled) return;
+    document.activeElement?.blur();
+    field.focus();
+    field.setSelectionRange(field.value.length, field.value.length);
 """
 
 
@@ -70,12 +92,26 @@ class LocatedElement(WebElement):
 
     def _execute(self, command, params=None):
         try:
-            return super()._execute(command, params)
+            return self._execute_cheaply(command, params)
         except WebDriverException as error:
             if not is_stale(error):
                 raise
             self._id = self._locate().id
             return super()._execute(command, params)
+
+    def _execute_cheaply(self, command, params):
+        """ChromeDriver prepares a click or a focus with a dozen large scripts. The plain cases need one."""
+        driver = self.parent
+        if isinstance(driver, webdriver.Chrome):
+            if command == Command.SEND_KEYS_TO_ELEMENT:
+                driver.execute_script(FOCUS_FIELD, self)
+            elif command == Command.CLICK_ELEMENT and (point := driver.execute_script(CLICK_POINT, self)):
+                driver.execute_cdp_cmd("Input.dispatchMouseEvent", {"type": "mouseMoved", **point})
+                for type_ in "mousePressed", "mouseReleased":
+                    event = {"type": type_, "button": "left", "clickCount": 1, **point}
+                    driver.execute_cdp_cmd("Input.dispatchMouseEvent", event)
+                return None
+        return super()._execute(command, params)
 
 
 class Person:
