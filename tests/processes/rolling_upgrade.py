@@ -7,12 +7,14 @@ Each machine is a network namespace that this program creates::
 It prints the longest pause of a writer in each phase. It fails if an acknowledged write is lost, if the
 servers' tables differ, or if a pause exceeds ``--limit`` seconds. With ``--pages``, Chromium keeps a page
 open on two of the machines, and in each phase both must post, and show the other's post. A third page
-holds the draft of an anonymous question, which must stay anonymous, and is sent at the end.
+holds the draft of an anonymous question, which must stay anonymous, and is sent at the end. A terminal chat
+of each release stays open too, and both must show every post once.
 """
 
 import argparse
 import json
 import os
+import shlex
 import signal
 import subprocess
 import sys
@@ -45,6 +47,7 @@ from tests.processes.mixed_versions import (
     install_previous_release,
     read_tables,
 )
+from tests.processes.terminal import Terminals
 
 HOLD = "--hold-upgrade"
 
@@ -105,6 +108,33 @@ class OpenPages:
             assert person.run("return document.documentElement.lang") == person.language, person.name
 
 
+class OpenChats:
+    """Two people who keep a terminal chat open throughout, each with another release."""
+
+    CHANNEL = "terminais"
+
+    def __init__(self, machine, releases, stack):
+        self._panes, self._texts = {}, []
+        machine.get("/api/channel", {"channel": self.CHANNEL})
+        terminals = Terminals({"BULLETIN_BROKER": machine.address})
+        stack.callback(terminals.end)
+        for name, release in zip(("tania", "tiago"), releases, strict=True):
+            pane = self._panes[name] = terminals.open(name)
+            pane.enter(shlex.join(["env", f"PYTHONPATH={release}", BULLETIN, "--user", name, "chat"]))
+            pane.wait_for_prompt(f"{name}>")
+            pane.enter(f"/join {self.CHANNEL}")
+            pane.wait_for_prompt(f"{name}@{self.CHANNEL}>")
+
+    def exchange_posts(self):
+        for name, pane in self._panes.items():
+            self._texts.append(f"post {len(self._texts)} of {name}")
+            pane.enter(self._texts[-1])
+        for pane in self._panes.values():
+            for text in self._texts[-2:]:
+                pane.wait_for_text(text)
+            assert all(pane.count(text) == 1 for text in self._texts), pane.all_lines()
+
+
 class AnonymousDraft:
     """A question that is begun in the previous release, and sent after the upgrade."""
 
@@ -150,7 +180,7 @@ class Operator:
     def __init__(self, site, previous):
         self.site = site
         self.old, self.new = previous, Path(bulletin.__file__).parents[1]
-        self.pauses, self.pages, self.draft = {}, None, None
+        self.pauses, self.pages, self.chats, self.draft = {}, None, None, None
         self.machines = one, two, three = [*map(site.new_machine, ("one", "two", "three"))]
         for machine in self.machines:
             self.install(machine, self.old)
@@ -220,6 +250,8 @@ class Operator:
         wait_for(lambda: doctor_codes(self.machines[1]) <= expected, f"a healthy board after: {name}")
         if self.pages:
             self.pages.exchange_posts(name)
+        if self.chats:
+            self.chats.exchange_posts()
         if self.draft:
             self.draft.reload(name)
         self.pauses[name] = longest_pause(self.site.acknowledged_at[first - 1 :])
@@ -267,6 +299,7 @@ def scenario(site, previous, with_pages):
     with ExitStack() as stack, ThreadPoolExecutor() as threads:
         if with_pages:
             operator.pages = OpenPages(operator.machines, stack)
+            operator.chats = OpenChats(operator.machines[0], (operator.old, operator.new), stack)
             operator.draft = AnonymousDraft(operator.machines[1], operator.workload, stack)
         work = threads.submit(operator.operate)
         work.add_done_callback(lambda _: site.is_over.set())
@@ -285,7 +318,9 @@ def scenario(site, previous, with_pages):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("--limit", type=float, default=2.0, help="the longest acceptable pause, in seconds")
-    parser.add_argument("--pages", action="store_true", help="keep three pages open; needs Chromium")
+    parser.add_argument(
+        "--pages", action="store_true", help="keep pages and chats open; needs Chromium, tmux"
+    )
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:

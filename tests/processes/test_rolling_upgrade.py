@@ -134,6 +134,7 @@ class RollingUpgradeTests(SynchronousTestCase):
         self.assertIs(board.leader(), one)
         workload.expire_post()
         workload.set(ADMINISTRATOR, "pagina", "https://board.invalid")
+        workload.administer("policy", "open")  # Otherwise that URL would close the board.
         workload.administer("mail", "on", "--times", "07:00", "--zone", "UTC")
         add_subscriber(workload, "lucia", smtp.texts, language="es")  # The previous release lacks Spanish.
         write_and_compare(NEWEST_LEVEL - 1)
