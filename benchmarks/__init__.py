@@ -11,6 +11,7 @@
     Web Push              push, push_burst
     e-mail                mail_round
     administration        importing, erasure
+    every interface       features
     helpers               crowd_pages, database_filler, plot_clocks
     aliases               path (functions_per_post), threads (reply_queries)
 """

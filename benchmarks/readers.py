@@ -5,9 +5,6 @@
 Starts a board, connects readers as browsers do, posts at a steady rate, and kills the web role in the middle. A reader that lost its
 connection comes back and reads what it missed from the history. Prints one JSON object: ``within_1s`` is the share of all
 (reader, post) pairs, and ``kib_per_reader`` the memory of the web role for each connection.
-
-On two cores (Intel Xeon, 2 GHz) that also run the board and the readers, no post was missing or came twice in five minutes; 99.6 % came within
-a second, half of them within 39 ms. The web role took 12 KiB for each reader, and 54 % of a core.
 """
 
 import argparse

@@ -1,0 +1,1 @@
+"""Features through the page, the commands and the library: ``python -m benchmarks.features --help``."""
