@@ -27,7 +27,9 @@ from tests.equipment.torture.cluster import ProcessCluster
 from tests.equipment.torture.etcd import EtcdCluster
 from tests.equipment.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
+from tests.recorded.guest_data import add_guest_data
 from tests.recorded.handover_data import add_handover_data, add_subscriber
+from tests.recorded.later_data import add_later_data
 from tests.recorded.question_data import add_question_data
 from tests.recorded.recorded_board import NOTES, RecordedBoard
 from tests.recorded.safety_data import add_mail_data, add_safety_data, restricted_contact
@@ -85,7 +87,7 @@ class Recorder:
             people.add_attachments()
             people.add_group_data()
             if people.supports("changes"):
-                self.import_chat(board)
+                self.import_chat(board, is_private_by_default=people.supports("later"))
             if people.supports("bots"):
                 self.admin(board, "users", people.add_user_to_erase(), "erase", "--yes")
             if people.supports("spaces"):
@@ -105,6 +107,9 @@ class Recorder:
             if level >= 25:
                 people.write("eva", "mark_thread_unread", channel=THREADED, seq=3)  # a reply
                 people.write_unnoted(READER, "email_options", language="es")
+            if level >= 26:
+                add_later_data(people)
+                add_guest_data(people, ADMINISTRATOR)
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()
@@ -135,12 +140,14 @@ class Recorder:
         shutil.copy(source.board.folder / NOTES, folder)
         self.pack("incremental", folder)
 
-    def import_chat(self, board):
+    def import_chat(self, board, is_private_by_default):
         chat = self.scratch / "chat.txt"
         chat.write_text("25/12/2024 19:02 - Gabi: Feliz Natal, @bia\n")
-        self.admin(board, "import", chat, "--channel", "importado", "--yes")
+        options = ["--public"] if is_private_by_default else []
+        self.admin(board, "import", chat, "--channel", "importado", "--yes", *options)
 
     def use_mail(self, board, people, smtp):
+        people.set(ADMINISTRATOR, "politica", "aberto")  # A public URL closes a board that has no policy.
         people.set(ADMINISTRATOR, "pagina", "https://board.invalid")
         self.admin(board, "mail", "on", "--times", "07:00", "--zone", "America/Sao_Paulo")
         add_mail_data(people, READER, ACCOUNTS[READER], smtp.texts)

@@ -16,7 +16,9 @@ import zmq
 from tests.equipment.torture.cluster import ProcessCluster
 from tests.equipment.torture.raw_client import RawClient
 from tests.equipment.torture.waiting import until
+from tests.recorded.guest_data import observe_guest_data
 from tests.recorded.handover_data import observe_handover_data
+from tests.recorded.later_data import observe_later_data
 from tests.recorded.question_data import observe_question_data
 from tests.recorded.safety_data import observe_safety_data
 from tests.recorded.school_data import observe_school_data
@@ -126,6 +128,11 @@ class SampleUsers:
 
     def set(self, user, setting, value, channel=None, which=None):
         self.write(user, "set", setting=setting, value=value, channel=channel, which=which)
+
+    def add_account(self, user, **fields):
+        """Create an account with a password, and keep its token."""
+        reply = self.write_unnoted(user, "login", password=f"senha de {user}", days=LIFETIME_DAYS, **fields)
+        self.notes["tokens"][user] = reply["token"]
 
     def fill(self):
         """Create every kind of data that a board can store."""
@@ -323,6 +330,10 @@ class SampleUsers:
             seen["handover"] = observe_handover_data(self)
         if "safety" in self.notes:
             seen["safety"] = observe_safety_data(self, ADMINISTRATOR)
+        if "later" in self.notes:
+            seen["later"] = observe_later_data(self)
+        if "guests" in self.notes:
+            seen["guests"] = observe_guest_data(self, ADMINISTRATOR)
         # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]

@@ -3,10 +3,14 @@
 import json
 from pathlib import Path
 
+from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import RULES
 from bulletin.core.levels import SERVED_LEVEL
 from bulletin.storage.offline.offline_reader import open_offline_data
 from bulletin.storage.sql.log_replay import load_state_machine
+
+_DELIVERY_STATE = ("version", "problem", "is_stopped", "is_untold")
+"""The fields of a scheduled post that change once its time has passed, however old the recording is."""
 
 
 def required_settings():
@@ -32,5 +36,6 @@ def read_settings(directory, names):
 
 def _as_json(value):
     if isinstance(value, tuple):
-        return {field: _as_json(each) for field, each in value._asdict().items()}
+        left_out = _DELIVERY_STATE if isinstance(value, WaitingPost) else ()
+        return {field: _as_json(each) for field, each in value._asdict().items() if field not in left_out}
     return value.hex() if isinstance(value, bytes) else value

@@ -32,6 +32,7 @@ VERSIONS = (
     "format-23",
     "format-24",
     "format-25",
+    "format-26",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
