@@ -53,7 +53,7 @@ def is_busy(role):
     assert role.alive, role.log.read_text()
     try:
         stats = [each.read_text() for each in Path(f"/proc/{role.process.pid}/task").glob("*/stat")]
-    except (FileNotFoundError, ProcessLookupError):  # A thread has just ended.
+    except FileNotFoundError, ProcessLookupError:  # A thread has just ended.
         return True
     return any(stat.rpartition(") ")[2][0] in "RD" for stat in stats)
 

@@ -31,7 +31,7 @@ def download(board: FileBoard, id_: str, hash_: bytes) -> float | None:
     started = time.monotonic()
     try:
         content = board.http("GET", f"/api/file/{id_}/photo.jpg?user=ana")
-    except (AssertionError, OSError, http.client.HTTPException):
+    except AssertionError, OSError, http.client.HTTPException:
         return None
     return time.monotonic() - started if hashlib.sha256(content).digest() == hash_ else None
 

@@ -60,7 +60,7 @@ class Language:
     code: str = attrs.field(default=ENGLISH, validator=attrs.validators.in_(LANGUAGES))
 
     @classmethod
-    def choose(cls, preferences: Iterable[str]) -> "Language":
+    def choose(cls, preferences: Iterable[str]) -> Language:
         """Return the first of the preferred languages that has a catalogue, or else English.
 
         :param preferences: language tags or locales, such as ``pt-BR`` or ``es_MX.UTF-8``.
@@ -68,7 +68,7 @@ class Language:
         return cls(next((code for code in map(primary_subtag, preferences) if code in LANGUAGES), ENGLISH))
 
     @classmethod
-    def from_environment(cls, environment: Mapping[str, str]) -> "Language":
+    def from_environment(cls, environment: Mapping[str, str]) -> Language:
         """Choose from the list in ``LANGUAGE``, such as ``ca:es``, and then the locale, as gettext does.
 
         The locale is that of the first locale variable that is set, or else that of the system.
@@ -85,7 +85,7 @@ class Language:
         return _LOCALES[self.code].replace("_", "-")
 
     @property
-    def of_keywords(self) -> "Language":
+    def of_keywords(self) -> Language:
         """The language for printed words that a command may later parse, such as the headings of a list.
 
         The parsers know only English and Portuguese, so any other language uses English here.
@@ -121,7 +121,7 @@ class Language:
     def translate_refusal(self, refusal: Refusal) -> str:
         return refusal.translated(self.look_up)
 
-    def translate_error(self, error: "UserError") -> str:
+    def translate_error(self, error: UserError) -> str:
         """Return the translated message of an error."""
         return self.translate(error.template, **error.values)
 

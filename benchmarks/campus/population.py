@@ -56,7 +56,7 @@ class Population:
     password: str
 
     @classmethod
-    def load(cls, folder: Path) -> "Population":
+    def load(cls, folder: Path) -> Population:
         return cls(**json.loads((folder / MANIFEST).read_text()))
 
     def save(self, folder: Path) -> None:

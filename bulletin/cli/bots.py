@@ -28,7 +28,7 @@ SNIPPET_FILE: Final = Path(__file__).with_name("bot_program.txt")
     Argument(N_("NAME"), "name", optional=True),
     needs_user=True,
 )
-async def bot(client: "CommandRunner", action: str | None, name: str | None) -> None:
+async def bot(client: CommandRunner, action: str | None, name: str | None) -> None:
     board, show = client.board, client.show
     name = name if name is None or client.options["exact"] else normalize_name(name)
     match (action or "list").lower(), name:
@@ -49,7 +49,7 @@ async def bot(client: "CommandRunner", action: str | None, name: str | None) -> 
             raise UsageError(N_("use one of: add NAME, list, revoke NAME, reserve, allow"))
 
 
-async def _add(client: "CommandRunner", name: str) -> None:
+async def _add(client: CommandRunner, name: str) -> None:
     show, keys = client.show, client.options["board-key"]
     token = await client.board.add_bot(name)
     arguments = f'{json.dumps(",".join(client.options["broker"]))}, token="{token}"'
@@ -62,7 +62,7 @@ async def _add(client: "CommandRunner", name: str) -> None:
     show.result(snippet.splitlines(), name=name, token=token, snippet=snippet)
 
 
-async def _list(client: "CommandRunner") -> None:
+async def _list(client: CommandRunner) -> None:
     show, bots = client.show, await client.board.bots()
     for each in bots:
         template = (

@@ -26,7 +26,6 @@ from bulletin.client.connection import (
     Refused,
     connection_settings,
 )
-from bulletin.client.later import Sent
 from bulletin.client.renewal import LoginRenewal
 from bulletin.client.space_names import fetch_space_names, unavailable_names
 from bulletin.core.board.settings import GUEST
@@ -171,7 +170,7 @@ class CommandRunner(CommandJob):
 
     # Helpers for commands
 
-    async def post(
+    async def post[Sent](
         self, send: Callable[..., Awaitable[Sent]], id_: str | None, files: Sequence[Path]
     ) -> Sent:
         """Send a post. If its outcome is unknown, the user is later told how to retry it safely.

@@ -37,5 +37,5 @@ def _is_broker(host: str, port: int) -> bool:
     try:
         with socket.create_connection((host, port), PROBE_SECONDS) as probe:
             return probe.recv(1) == _ZMTP_SIGNATURE
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return False

@@ -158,7 +158,7 @@ async def _suggest_close_matches(host: CommandContext, words: str, options: dict
     limit = min(options.get("limit", _CLOSE_MATCHES_MAX), _CLOSE_MATCHES_MAX)
     try:
         page = await host.board.search(words, close_matches=True, **options | {"limit": limit})
-    except (Refused, NoAnswer):
+    except Refused, NoAnswer:
         return  # The search itself has succeeded, and a busy board must not change that.
     if page.posts:
         host.show.notice(N_("Close matches, the best first:"))

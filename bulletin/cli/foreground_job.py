@@ -5,7 +5,7 @@ from abc import abstractmethod
 from collections.abc import Callable
 from pathlib import Path
 from threading import Thread
-from typing import Any, ClassVar, Final, NoReturn, TypeVar
+from typing import Any, ClassVar, Final, NoReturn
 
 from twisted.application.service import Service
 from twisted.internet.defer import CancelledError, Deferred
@@ -24,8 +24,6 @@ from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.text_input import can_prompt
 from bulletin.system import SYSTEM
 from bulletin.system.shortages import shortage_behind
-
-T = TypeVar("T")
 
 _log: Final = Logger()
 
@@ -92,7 +90,7 @@ class Job(Role):
         if self._running is not None:
             self._running.cancel()
 
-    def wait_in_thread(self, function: Callable[[], T]) -> Deferred[T]:
+    def wait_in_thread[T](self, function: Callable[[], T]) -> Deferred[T]:
         """Call a function that may block forever, in a daemon thread that doesn't delay the exit."""
         done: Deferred[T] = Deferred()
         Thread(target=lambda: self.reactor.callFromThread(done.callback, function()), daemon=True).start()

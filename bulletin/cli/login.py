@@ -202,7 +202,7 @@ class TerminalPrompter:
     :param passwords: the script's passwords, in the order of the prompts.
     """
 
-    def __init__(self, client: "CommandRunner", passwords: Iterable[str] = ()) -> None:
+    def __init__(self, client: CommandRunner, passwords: Iterable[str] = ()) -> None:
         self._client = client
         self._passwords = list(passwords)
         self.is_interactive = can_prompt() and not self._passwords
@@ -275,7 +275,7 @@ _REVOKE_ALL: Final = Option(
     ),
 )
 async def login(
-    client: "CommandRunner",
+    client: CommandRunner,
     user: str,
     *,
     password: bool,

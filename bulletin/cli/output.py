@@ -97,7 +97,7 @@ def format_time(seconds: float, zone: tzinfo | None = None) -> str:
     """
     try:
         return datetime.fromtimestamp(seconds, tz=UTC).astimezone(zone).strftime("%Y-%m-%d %H:%M:%S")
-    except (OverflowError, ValueError, OSError):
+    except OverflowError, ValueError, OSError:
         return f"{seconds:g}"
 
 
@@ -202,7 +202,7 @@ class Printer:
         table = [[*map(self.language.translate, headings)], *rows]
         widths = [max(map(wcwidth.wcswidth, column)) for column in zip(*table, strict=True)]
         for row in table:
-            self.line(escape_controls("  ".join(map(wcwidth.ljust, row, widths)).rstrip()))
+            self.line(escape_controls("  ".join(map(wcwidth.ljust, row, widths, strict=True)).rstrip()))
 
     def record(self, **fields: Any) -> None:
         """Print an object, in JSON mode only."""

@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from importlib import import_module
-from typing import Any, ClassVar, Final, TypeVar
+from typing import Any, ClassVar, Final
 
 import attrs
 from twisted.logger import LogPublisher
@@ -122,7 +122,7 @@ class Command:
     needs_proxy: bool = False
     lists_channels: bool = False
     covers_channel: bool = False
-    children: tuple["Command", ...] = ()
+    children: tuple[Command, ...] = ()
     actions: tuple[Action, ...] = ()
     too_many_arguments: str | None = None
 
@@ -206,12 +206,10 @@ class Command:
         return values
 
 
-CommandFunction = TypeVar("CommandFunction", bound=Callable[..., Awaitable[int | None]])
-
 _DECLARED: Final[dict[str, Command]] = {}
 
 
-def command(
+def command[CommandFunction: Callable[..., Awaitable[int | None]]](
     name: str, description: str, *arguments: Argument, **fields: Any
 ) -> Callable[[CommandFunction], CommandFunction]:
     """Return a decorator that declares the catalogue's command of this name. `Command` has the parameters."""

@@ -34,4 +34,4 @@ def _aligned_prose(prose: str) -> str:
 def _columns(table: Table) -> str:
     rows = [[escape_controls(" ".join(cell.split())) for cell in row] for row in table.rows]
     widths = [min(_PADDED_WIDTH_MAX, max(map(wcwidth.width, column))) for column in zip(*rows, strict=True)]
-    return "\n".join(" | ".join(map(wcwidth.ljust, row, widths)).rstrip() for row in rows)
+    return "\n".join(" | ".join(map(wcwidth.ljust, row, widths, strict=True)).rstrip() for row in rows)

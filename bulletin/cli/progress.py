@@ -5,13 +5,11 @@ import os
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from typing import Final, Self, TypeVar
+from typing import Final, Self
 
 from bulletin.cli.output import Console, Printer
 from bulletin.client.attachments import format_size
 from bulletin.runtime.escape import escape_controls
-
-T = TypeVar("T")
 
 INTERVAL_SECONDS: Final = 0.1
 """The minimum time between two updates."""
@@ -63,7 +61,7 @@ class Progress:
         return _DEFAULT_COLUMNS
 
 
-def with_progress(show: Printer, label: str, items: Sequence[T]) -> Iterator[T]:
+def with_progress[T](show: Printer, label: str, items: Sequence[T]) -> Iterator[T]:
     """Yield the items, and show a bar meanwhile. ``label`` is marked for translation."""
     with Progress(show.console) as progress:
         for done, item in enumerate(items):

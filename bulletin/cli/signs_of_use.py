@@ -32,7 +32,7 @@ class SignsOfUse(NamedTuple):
     last_post_at: float | None
 
     @classmethod
-    def of(cls, last_post_at: float | None, now: float, **applies: bool) -> "SignsOfUse":
+    def of(cls, last_post_at: float | None, now: float, **applies: bool) -> SignsOfUse:
         """Collect the doubts that apply, and add ``recent`` if the last post is."""
         applies["recent"] = last_post_at is not None and now - last_post_at < RECENT_SECONDS
         return cls(tuple(filter(applies.get, _DOUBTS)), last_post_at)

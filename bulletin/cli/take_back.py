@@ -98,7 +98,7 @@ async def revoke_grants(host: CommandContext, keep: Sequence[Grant]) -> None:
     )
 
 
-async def review_grants(client: "CommandRunner", *, revoke_all: bool, is_interactive: bool) -> bool:
+async def review_grants(client: CommandRunner, *, revoke_all: bool, is_interactive: bool) -> bool:
     """List the grants. Revoke them if the option says so, or if the user accepts that at a prompt.
 
     :returns: whether they were revoked, which also ends the other logins.
@@ -116,7 +116,7 @@ async def review_grants(client: "CommandRunner", *, revoke_all: bool, is_interac
     return keep is not None
 
 
-async def _ask_what_to_keep(client: "CommandRunner", grants: Sequence[Grant]) -> list[Grant] | None:
+async def _ask_what_to_keep(client: CommandRunner, grants: Sequence[Grant]) -> list[Grant] | None:
     """Return the grants to keep, or None if the user wants to revoke nothing."""
     while True:
         client.show.notice(N_("Revoke them? [Y/n, or the ids of those to keep]"))

@@ -29,7 +29,7 @@ def read_time(host: CommandContext, text: str) -> float:
         moment = _parse(text, datetime.fromtimestamp(now, zone).replace(tzinfo=None))
         seconds = moment.replace(tzinfo=moment.tzinfo or zone).timestamp()
         is_skipped = moment.tzinfo is None and _wall_clock(seconds, zone) != moment
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         message = N_("{given} is not a time. Type one such as 2h, 08:00 or {example}")
         example = f"{date.fromtimestamp(now) + timedelta(days=1)}T08:00"  # noqa: DTZ012 - only an example
         raise UsageError(message, given=quote_input(text), example=example) from None

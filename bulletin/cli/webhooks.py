@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     ),
     covers_channel=True,
 )
-async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, **options: Any) -> None:
+async def webhook(client: CommandRunner, channel: str, *, revoke: str | None, **options: Any) -> None:
     """Create a webhook, or list or revoke webhooks if an option says so."""
     if options["list"] and revoke:
         raise UsageError(N_("use either --list or --revoke, not both"))
@@ -49,7 +49,7 @@ async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, 
         await _create(client, channel, options["name"], confirmed=options["yes"])
 
 
-async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed: bool) -> None:
+async def _create(client: CommandRunner, channel: str, name: str, *, confirmed: bool) -> None:
     board = client.board
     if not (await board.settings(mine=True)).get(PAGE_URL):
         raise UserError(
@@ -83,7 +83,7 @@ async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed
     client.show.result([created.address], address=created.address, id=created.id)
 
 
-async def _list(client: "CommandRunner", channel: str) -> None:
+async def _list(client: CommandRunner, channel: str) -> None:
     show, webhooks = client.show, await client.board.webhooks(channel)
     for hook in webhooks:
         message = (

@@ -41,7 +41,6 @@ from bulletin.client.bots import BotOperations
 from bulletin.client.channel_paths import ChannelPaths
 from bulletin.client.connection import (
     SESSION_BYTES,
-    AnyResult,
     BoardConnection,
     NoAnswer,
     Refused,
@@ -49,7 +48,7 @@ from bulletin.client.connection import (
 )
 from bulletin.client.deletions import outlast_deletion
 from bulletin.client.downloads import save
-from bulletin.client.later import LaterOperations, Sent
+from bulletin.client.later import LaterOperations
 from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
 from bulletin.client.outages import outlast_outage, retry_in_handler
 from bulletin.client.outgoing_files import (
@@ -84,7 +83,7 @@ from bulletin.core.operations import basics as requests, replies, settings as se
 from bulletin.core.operations.anonymous import AskAnonymously
 from bulletin.core.operations.english import english_settings, wire_setting
 from bulletin.core.operations.polls import CreatePoll
-from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage
+from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage, Result
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.wire.publications import Published
 from bulletin.system.time_zone import local_zone
@@ -208,7 +207,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
             if refusal.code is Code.NO_SUCH_USER:
                 return await self._closest_user(name)
             return closest_match(name, await self.channels(local=True, mine=True))
-        except (Refused, NoAnswer):  # a suggestion is optional
+        except Refused, NoAnswer:  # a suggestion is optional
             return None
 
     # Users
@@ -469,7 +468,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
             request = attrs.evolve(request, secret=self._secret_for(extras.get("id")))
         return await self._post_with_files(request, self._ask_to_post, extras)
 
-    async def _post_with_files(
+    async def _post_with_files[Sent](
         self, request: Any, send: Callable[[Any, str | None], Awaitable[Sent]], extras: PostOptions
     ) -> Sent:
         """Upload a post's files, if it has any, and then call ``send`` with the complete request and its id."""
@@ -757,9 +756,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                         head,
                     )
 
-    async def events(
-        self, *channels: str, since: int | None = None, last: int = 0
-    ) -> AsyncGenerator[Event, None]:
+    async def events(self, *channels: str, since: int | None = None, last: int = 0) -> AsyncGenerator[Event]:
         """Yield every event of the channels: new and changed posts, failures and resets.
 
         The parameters are as for `follow`. :class:`~bulletin.core.client.reader.Reader` describes the events.
@@ -820,7 +817,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
     # Requests
 
-    async def ask(
+    async def ask[AnyResult: Result](
         self,
         request: Write | Query,
         expected: type[AnyResult],
@@ -846,7 +843,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                         refused.add_note(f"Name: {refused.name!r}")  # for tracebacks; the text is stable
                     raise self._blame_token(refused) from None
 
-    async def _ask_once(
+    async def _ask_once[AnyResult: Result](
         self, request: Write | Query, expected: type[AnyResult], id_: str | None
     ) -> AnyResult:
         try:

@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable
 from inspect import isawaitable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.client.connection import Refused
 from bulletin.core.client.streams import Stream
@@ -10,8 +10,6 @@ from bulletin.core.errors import Code
 from bulletin.core.operations.replies import Posted
 from bulletin.core.wire.publications import Published
 from bulletin.runtime.text_input import PLAIN_POSTS, decode, strip_terminal_sequences
-
-T = TypeVar("T")
 
 NUMBER_AFTER_POST: Final = "A post already has its number. Leave that argument out."
 
@@ -57,7 +55,9 @@ def locate(post: object) -> tuple[Stream, int]:
     return Stream(post.kind, PermanentName(post.stream)), post.seq
 
 
-async def in_channel_or_inbox(ask: Callable[[Any], Awaitable[T]], in_channel: object, in_inbox: object) -> T:
+async def in_channel_or_inbox[T](
+    ask: Callable[[Any], Awaitable[T]], in_channel: object, in_inbox: object
+) -> T:
     """Ask about a channel, or else about the inbox of that name. Users and channels never share a name."""
     try:
         return await ask(in_channel)

@@ -64,7 +64,7 @@ class _Link:
     :param has_withheld: whether requests were not sent, because the broker had yet to name this board.
     """
 
-    dealer: "Dealer"
+    dealer: Dealer
     is_plain_loopback: bool
     is_up: bool = False
     announced: MachineList | None = None
@@ -85,7 +85,7 @@ class BrokerPool:
 
     def __init__(
         self,
-        role: "Role",
+        role: Role,
         caller: Caller,
         configured: Sequence[str],
         memory: KnownMachinesFile | None,
@@ -376,7 +376,7 @@ def _is_on_this_machine(endpoint: str) -> bool:
         address = ip_address((host_of(endpoint) or "").strip("[]"))
         with socket.socket(socket.AF_INET6 if address.version == 6 else socket.AF_INET) as probe:
             probe.bind((str(address), 0))
-    except (ValueError, OSError):
+    except ValueError, OSError:
         return False
     return True
 

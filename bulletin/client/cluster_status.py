@@ -86,7 +86,7 @@ class ReferenceConnection:
         try:
             (frame,) = parts
             reply = wire.decode_reply(frame)
-        except (Refusal, ValueError):
+        except Refusal, ValueError:
             return  # not a reply of a reference
         self._clock.receive(reply.clock)
         self._on_reply(reply.body)

@@ -4,7 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import Any, Final
 
-from bulletin.client.connection import AnyResult, BoardConnection
+from bulletin.client.connection import BoardConnection
 from bulletin.client.links import NewLink, link_url, new_link_key
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
@@ -28,7 +28,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.operations import channel_replies, channels, people as requests, people_replies as replies
 from bulletin.core.operations.english import english_settings, wire_value
-from bulletin.core.operations.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
+from bulletin.core.operations.replies import Amended, LoggedIn, Noted, PublishedPage, Result, SettingsShown
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.operations.teachers import AcceptInvitation
@@ -46,7 +46,9 @@ class CommunityOperations(ABC):
     def user(self) -> str: ...
 
     @abstractmethod
-    async def ask(self, request: Write | Query, expected: type[AnyResult]) -> AnyResult: ...
+    async def ask[AnyResult: Result](
+        self, request: Write | Query, expected: type[AnyResult]
+    ) -> AnyResult: ...
 
     @abstractmethod
     async def settings(self, channel: str = "", *, mine: bool = False) -> dict[str, Any]: ...

@@ -61,7 +61,7 @@ class TokenFile:
         """Return the token of the last login with a password, or None."""
         try:
             return self._path.read_text() or None
-        except (OSError, UnicodeDecodeError):
+        except OSError, UnicodeDecodeError:
             return None
 
     def save(self, token: str) -> None:
@@ -97,9 +97,9 @@ class Config:
                 isinstance(saved.get(name, ""), str) for name in SAVED_OPTIONS
             ):
                 return saved
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return {}
-        except (OSError, ValueError, RecursionError):
+        except OSError, ValueError, RecursionError:
             pass
         command = invocation.command(invocation.CLIENT, "connect")
         raise UserError(

@@ -4,7 +4,7 @@ import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitTimeout
@@ -59,8 +59,6 @@ ALL_TOPICS: Final = b""
 NO_ANSWER_MESSAGE: Final = N_(
     "The board does not answer. Check that it is running and that --broker is correct."
 )
-
-AnyResult = TypeVar("AnyResult", bound=Result)
 
 
 class Refused(Exception):
@@ -141,7 +139,7 @@ class BoardConnection:
     """
 
     def __init__(
-        self, role: "Role", settings: ConnectionSettings, *, random_bytes: Callable[[int], bytes] = os.urandom
+        self, role: Role, settings: ConnectionSettings, *, random_bytes: Callable[[int], bytes] = os.urandom
     ) -> None:
         self.settings = settings
         session = random_bytes(SESSION_BYTES).hex()
@@ -228,7 +226,7 @@ class BoardConnection:
         if self.on_warning is not None:
             self.on_warning(SWITCH_WARNING, endpoint=endpoint, brokers=brokers)
 
-    def open_beside(self, main: "BoardConnection", label: str) -> None:
+    def open_beside(self, main: BoardConnection, label: str) -> None:
         """Connect as a second connection of the process, with the Lamport clock of its main one.
 
         Brokers and servers share their capacity between connections, so its requests don't wait behind the other's.
@@ -284,7 +282,7 @@ class BoardConnection:
         """Return the board's time for the latest uploaded chunk, if a web role has reported it."""
         return None if self._web_pool is None else self._web_pool.chunk_seconds
 
-    async def ask(
+    async def ask[AnyResult: Result](
         self,
         request: Write | Query,
         expected: type[AnyResult],

@@ -16,7 +16,7 @@ from bulletin.system.paths import exists
 
 _FILE_BYTES: Final = 64
 
-_LOCKS: Final[dict[Path, tuple[int, set["CursorFile"]]]] = {}
+_LOCKS: Final[dict[Path, tuple[int, set[CursorFile]]]] = {}
 """The descriptor and the holders of each lock of this process.
 
 They share it, because a loop that was left with ``break`` lets go only when its generator is collected.
@@ -74,7 +74,7 @@ class CursorFile:
             cursor = text and valid_cursor(text, "cursor")
         except FileNotFoundError:
             return ""
-        except (Refusal, UnicodeDecodeError):
+        except Refusal, UnicodeDecodeError:
             raise ValueError(
                 f"{self._path} holds no cursor. Choose another file, or delete it to start from now."
             ) from None

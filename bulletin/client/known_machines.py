@@ -43,7 +43,7 @@ class KnownMachinesFile:
         """Return what is cached. It is empty if the file is missing or damaged."""
         try:
             return read_machines(self._path.read_bytes(), KnownMachines) or KnownMachines()
-        except (OSError, Refusal):
+        except OSError, Refusal:
             return KnownMachines()
 
     def save(self, machines: KnownMachines) -> None:

@@ -5,14 +5,14 @@ from abc import abstractmethod
 from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
 from functools import partial
-from typing import Any, TypeVar, Unpack
+from typing import Any, Unpack
 
 import attrs
 
 from bulletin.client.arguments import check_seq, clean_text, in_channel_or_inbox, reject_posts, wrong_type
 from bulletin.client.attachments import with_attachment_lines
 from bulletin.client.community import CommunityOperations
-from bulletin.client.connection import AnyResult, Refused
+from bulletin.client.connection import Refused
 from bulletin.client.mistakes import warn_of_invalid_reply, warn_of_unknown_arguments
 from bulletin.client.outgoing_files import PostOptions
 from bulletin.core.board.model import StreamKind
@@ -23,15 +23,13 @@ from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.notifications.weekly import next_time, wall_time_of
 from bulletin.core.operations import later as requests
 from bulletin.core.operations.later_replies import Later, SavedPage, Scheduled, ScheduledPost
-from bulletin.core.operations.replies import Amended, Noted, Posted
+from bulletin.core.operations.replies import Amended, Noted, Posted, Result
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published
 from bulletin.system.time_zone import local_zone
 
 When = datetime | timedelta | float
 """A time, which is local unless it has a zone; a delay from now; or seconds since the epoch."""
-
-Sent = TypeVar("Sent")
 
 
 def _seconds(when: When) -> float:
@@ -59,13 +57,19 @@ class LaterOperations(CommunityOperations):
     """The language of reminders, and of the notes about posts that were not sent. The default is English."""
 
     @abstractmethod
-    async def ask(self, request: Any, expected: type[AnyResult], *, id: str | None = None) -> AnyResult: ...  # noqa: A002 - the wire's own word
+    async def ask[AnyResult: Result](
+        self,
+        request: Any,
+        expected: type[AnyResult],
+        *,
+        id: str | None = None,  # noqa: A002 - the wire's own word
+    ) -> AnyResult: ...
 
     @abstractmethod
     async def received(self, sender: str, seq: int) -> Published: ...
 
     @abstractmethod
-    async def _post_with_files(
+    async def _post_with_files[Sent](
         self, request: Any, send: Callable[[Any, str | None], Awaitable[Sent]], extras: PostOptions
     ) -> Sent: ...
 
@@ -88,7 +92,7 @@ class LaterOperations(CommunityOperations):
         )
         return await self._ask_about_post(request, Scheduled)
 
-    async def _ask_about_post(
+    async def _ask_about_post[AnyResult: Result](
         self, request: requests.SavePost | requests.RemindOfPost, expected: type[AnyResult]
     ) -> AnyResult:
         private = attrs.evolve(request, channel="", receiver=request.channel)

@@ -3,13 +3,11 @@
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
 from random import uniform
-from typing import Final, TypeVar
+from typing import Final
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.client.mistakes import log
 from bulletin.core.errors import Reason
-
-T = TypeVar("T")
 
 RETRY_SECONDS: Final = 1.0
 BLOCKED_RETRY_SECONDS: Final = 10.0
@@ -18,7 +16,7 @@ IN_HANDLER: Final = ContextVar("in_handler", default=False)
 """True in a handler of `Board.serve`, and in the tasks that it starts."""
 
 
-async def outlast_outage(
+async def outlast_outage[T](
     link: BoardConnection, request: Callable[[], Awaitable[T]], *, even_if_blocked: bool = False
 ) -> T:
     """Repeat an idempotent request until it succeeds, or is permanently refused.
@@ -48,6 +46,6 @@ async def outlast_outage(
             return result
 
 
-def retry_in_handler(link: BoardConnection, request: Callable[[], Awaitable[T]]) -> Awaitable[T]:
+def retry_in_handler[T](link: BoardConnection, request: Callable[[], Awaitable[T]]) -> Awaitable[T]:
     """Make an idempotent request. A handler waits out an outage, because an exception would skip its post."""
     return outlast_outage(link, request) if IN_HANDLER.get() else request()

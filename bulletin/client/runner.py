@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager, nullcontext
 from functools import cache
 from threading import current_thread, main_thread
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.client.api import Board, default_device_name
 from bulletin.client.config import Config
@@ -22,8 +22,6 @@ from bulletin.core.board.settings import TOKEN
 from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.errors import CommandLineError
-
-T = TypeVar("T")
 
 LOGOUT_TIMEOUT_SECONDS: Final = 2.0
 
@@ -72,7 +70,7 @@ async def connect(
         yield board
 
 
-def run(
+def run[T](
     main: Callable[[Board], Coroutine[Any, Any, T]],
     user: str = "",
     password: str | None = None,

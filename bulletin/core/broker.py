@@ -110,7 +110,7 @@ class ServerConnection:
     session: int
     accepts: bool
     heard_at: float
-    requests: "dict[bytes, PendingRequest]" = attrs.Factory(dict)
+    requests: dict[bytes, PendingRequest] = attrs.Factory(dict)
     size: int = 0
     term: int = 0
     waiting_reason: Reason | None = None

@@ -2,12 +2,10 @@
 
 from collections import OrderedDict, deque
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, Final, Generic, TypeVar
-
-T = TypeVar("T")
+from typing import Any, Final
 
 
-class FairQueue(Generic[T]):
+class FairQueue[T]:
     """A queue in which keys take turns. With several keys per item, later ones share the first's turns."""
 
     __slots__ = ("_lanes", "_length")

@@ -10,7 +10,7 @@ The leader groups the writes of all other clients.
 from collections import deque
 from collections.abc import Callable, Container
 from math import inf
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 CONTENTION_SECONDS: Final = 1.0
 """Small writes wait for this long after the last overlap."""
@@ -24,10 +24,8 @@ PENDING_MAX: Final = 32
 CallLater = Callable[[float, Callable[[], None]], Callable[[], object]]
 """Schedules a function after some seconds, and returns a function that cancels the call."""
 
-W = TypeVar("W")
 
-
-class GroupCommit(Generic[W]):
+class GroupCommit[W]:
     """The writes that wait for each other.
 
     :param unanswered: a live view of the ids of the requests in progress.

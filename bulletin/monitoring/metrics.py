@@ -149,7 +149,7 @@ def _process_samples() -> Iterator[Sample]:
         status = Path("/proc/self/stat").read_text().rpartition(")")[2].split()
         descriptors = len(os.listdir("/proc/self/fd"))  # noqa: PTH208 - names are enough
         boot_time = float(re.findall(r"^btime (\d+)$", Path("/proc/stat").read_text(), re.MULTILINE)[0])
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return
     import resource  # noqa: PLC0415 - clients import this module, and Windows has none
 

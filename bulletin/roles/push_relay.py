@@ -77,9 +77,9 @@ class _End(Protocol):
     """One of the two connections of a tunnel. It copies its input to the other one."""
 
     transport: Any
-    other: "_End | None" = None
+    other: _End | None = None
 
-    def join(self, other: "_End") -> None:
+    def join(self, other: _End) -> None:
         self.other = other
         other.transport.registerProducer(self.transport, True)
 
@@ -96,7 +96,7 @@ class _End(Protocol):
 class _ServerEnd(_End, TimeoutMixin):
     """A server's connection, which begins with a ``CONNECT`` request."""
 
-    def __init__(self, relay: "PushRelay") -> None:
+    def __init__(self, relay: PushRelay) -> None:
         self._relay = relay
         self._head: bytes | None = b""
         """The request so far, or None once it is complete."""

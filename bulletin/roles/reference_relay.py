@@ -44,7 +44,7 @@ class ReferenceRelay:
     """
 
     def __init__(
-        self, role: "Role", reply: Callable[[Envelope, bytes], object], stand_by: Callable[[], object]
+        self, role: Role, reply: Callable[[Envelope, bytes], object], stand_by: Callable[[], object]
     ) -> None:
         self._role = role
         self._reply = reply

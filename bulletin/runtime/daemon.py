@@ -161,7 +161,7 @@ def is_running(file: Path) -> bool:
         command = Path("/proc", file.read_text().strip() or "none", "cmdline").read_bytes()
     except PermissionError:
         return True  # not this user's pid file
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return b"twistd" in command.partition(b"\0")[2]  # the interpreter's own path means nothing
 

@@ -16,7 +16,7 @@ if TYPE_CHECKING:  # it would load Twisted and ZeroMQ for ``bulletin --help``
 WIDTH_MIN: Final = 50
 
 
-def format_options(table: Sequence["Option"], language: Language) -> list[str]:
+def format_options(table: Sequence[Option], language: Language) -> list[str]:
     """Return the lines of the options section of ``--help``."""
     rows = _option_rows(table, language)
     rows.append(("--help", language.translate(N_("show this help"))))
@@ -24,7 +24,7 @@ def format_options(table: Sequence["Option"], language: Language) -> list[str]:
     return [language.translate(N_("Options:")), *format_columns(rows)]
 
 
-def format_option_groups(groups: Mapping[str, Sequence["Option"]], language: Language) -> list[str]:
+def format_option_groups(groups: Mapping[str, Sequence[Option]], language: Language) -> list[str]:
     """Return the lines of further sections of options, given by their headings."""
     lines = []
     for heading, table in groups.items():
@@ -32,7 +32,7 @@ def format_option_groups(groups: Mapping[str, Sequence["Option"]], language: Lan
     return lines
 
 
-def _option_rows(table: Sequence["Option"], language: Language) -> list[tuple[str, str]]:
+def _option_rows(table: Sequence[Option], language: Language) -> list[tuple[str, str]]:
     return [(f"--{each.name}" + ("" if each.kind.flag else "="), each.help(language)) for each in table]
 
 

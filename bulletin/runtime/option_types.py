@@ -174,7 +174,7 @@ def _parse_directory(text: str) -> Path:
         template = N_("{given} exists and is not a directory")
     except PermissionError:
         template = N_("permission denied: {given}")
-    except (OSError, ValueError, RuntimeError):
+    except OSError, ValueError, RuntimeError:
         template = N_("{given} is not a valid directory path")
     raise UsageError(template, given=quote_input(text))
 

@@ -64,7 +64,7 @@ def _has_content(path: Path) -> bool:
     """Return whether a path is a file, or a directory that is not empty, as far as this user can see."""
     try:
         return path.is_file() or any(path.iterdir())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

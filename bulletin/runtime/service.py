@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator
 from math import inf
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Protocol
 
 from twisted.application.service import Service
 from twisted.internet.defer import (
@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from bulletin.transport.curve import CurveKeys
     from bulletin.transport.sockets import Sockets
 
-    AnyConnection = TypeVar("AnyConnection", bound=Connection)
 
 DRAIN_TIMEOUT_SECONDS: Final = 2.5
 """The grace period for open requests during shutdown."""
@@ -72,7 +71,7 @@ def waiting_for(role: str, option: str, *, is_new_board: bool = False) -> str:
 class Probe(Protocol):
     """Records a role's messages for the laboratory."""
 
-    def attach(self, name: str, connection: "Connection") -> None:
+    def attach(self, name: str, connection: Connection) -> None:
         """Start to record one of the role's sockets."""
 
     def answer(self, body: bytes) -> bytes | None:
@@ -102,8 +101,8 @@ class Role(Service):
         self,
         *,
         http: HostPort | None = None,
-        keys: "CurveKeys | None" = None,
-        sockets: "Sockets | None" = None,
+        keys: CurveKeys | None = None,
+        sockets: Sockets | None = None,
         reactor: Any = None,
         instant: Callable[[], Instant] = system_instant,
     ) -> None:
@@ -146,7 +145,7 @@ class Role(Service):
 
     # Helpers for subclasses
 
-    def watch(self, name: str, connection: "AnyConnection") -> "AnyConnection":
+    def watch[AnyConnection: Connection](self, name: str, connection: AnyConnection) -> AnyConnection:
         """Register a socket, so that its counters appear in the metrics, and return it."""
         self._watched[name] = connection
         if self.probe is not None:
@@ -234,7 +233,7 @@ class Role(Service):
         for step, seconds in ((self.drain, self.drain_timeout_seconds), (self.close, CLOSE_TIMEOUT_SECONDS)):
             try:
                 await maybeDeferred(step).addTimeout(seconds, self.reactor)
-            except (DeferredTimeoutError, CancelledError):
+            except DeferredTimeoutError, CancelledError:
                 message = "The {label} is stopping with unfinished requests. No acknowledged writes are lost."
                 _log.warn(message, label=self.label)
             except Exception:  # noqa: BLE001 - logged; the rest must still be closed

@@ -72,12 +72,12 @@ def as_service_user(twistd: Any) -> Iterator[None]:
         yield
 
 
-def _account(uid: int) -> "struct_passwd":
+def _account(uid: int) -> struct_passwd:
     import pwd  # noqa: PLC0415 - commands import this module on Windows too
 
     try:
         return pwd.getpwuid(uid)
-    except (KeyError, OverflowError):
+    except KeyError, OverflowError:
         raise UsageError(f"--uid: no user has the id {uid}. Create the user first") from None
 
 

@@ -17,6 +17,6 @@ def local_zone() -> str:
         name = find_zone(tzlocal.get_localzone_name() or "") or ""
         if name:  # tzlocal ignores a TZ that is a rule instead of a name, but the clock obeys it
             tzlocal.assert_tz_offset(ZoneInfo(name))  # type: ignore[no-untyped-call]
-    except (LookupError, OSError, ValueError):  # The system's settings are unreadable, or they conflict.
+    except LookupError, OSError, ValueError:  # The system's settings are unreadable, or they conflict.
         return ""
     return name

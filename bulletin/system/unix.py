@@ -58,7 +58,7 @@ class Unix(System):
     def try_lock(self, descriptor: int) -> bool:
         try:
             os.lockf(descriptor, os.F_TLOCK, 0)  # unlike with flock, a forked child doesn't keep the lock
-        except (BlockingIOError, PermissionError):
+        except BlockingIOError, PermissionError:
             return False
         return True
 

@@ -14,7 +14,7 @@ from bulletin.transport.curve import SocketOptions
 
 def ask(
     targets: Mapping[str, SocketOptions], frames: Sequence[bytes], *, ipv6: bool, timeout: float
-) -> Generator[bytes | None, None, None]:
+) -> Generator[bytes | None]:
     """Send a request to several endpoints at once, and yield the last frame of each reply until the timeout.
 
     A peer that closes the connection during the handshake yields None. That is how a peer with another key reacts.

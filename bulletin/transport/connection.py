@@ -107,7 +107,7 @@ class Transport(ZmqFactory):
 
     # Turns
 
-    def use(self, connection: "Connection") -> None:
+    def use(self, connection: Connection) -> None:
         """Schedule a read of a socket that was just used.
 
         ZeroMQ signals new messages only once (edge-triggered), and any call on the socket may consume that

@@ -155,7 +155,7 @@ class BackXPub(ListeningConnection):
         self._auxiliaries[0].read()
         try:
             descriptor = int(self._frame.get(zmq.SRCFD))
-        except (zmq.ZMQError, ValueError):
+        except zmq.ZMQError, ValueError:
             return  # libzmq generated this message for a connection that has closed
         # Libzmq identifies a sender only by its descriptor. So a subscription that is read after its
         # connection has closed counts for the descriptor's next connection, until that one closes. Guessing
@@ -288,7 +288,7 @@ class Router(ListeningConnection):
                 self._send(*envelope, *parts)
             else:
                 self._send_large(*envelope, *parts)
-        except (zmq.Again, QueueFull):
+        except zmq.Again, QueueFull:
             pass
         except zmq.ZMQError as error:
             if error.errno != zmq.EHOSTUNREACH:

@@ -358,7 +358,7 @@ class PropertyTests(SynchronousTestCase):
                 timestamp=3,
                 ext_hook=lambda code, body: extensions.append(code),
             )
-        except (ValueError, msgpack.UnpackException, RecursionError, OverflowError, TypeError):
+        except ValueError, msgpack.UnpackException, RecursionError, OverflowError, TypeError:
             self.assertRaises(Refusal, unpack, data, **WIDE)
             return
         if extensions or _has_timestamp(expected):

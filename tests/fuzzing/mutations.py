@@ -68,7 +68,7 @@ def mutate_structure(draw, seed: bytes) -> bytes:
     try:
         value = msgpack.unpackb(seed, strict_map_key=False)
         packed = msgpack.packb(_mutate_value(draw, value))
-    except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
+    except ValueError, TypeError, OverflowError, msgpack.UnpackException:
         return seed
     return packed
 

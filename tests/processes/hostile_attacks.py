@@ -98,7 +98,7 @@ class Arena:
             socket.close()
 
     @contextmanager
-    def connect_to(self, port: Port) -> Iterator["zmq.Socket | _RawSubscriber"]:
+    def connect_to(self, port: Port) -> Iterator[zmq.Socket | _RawSubscriber]:
         """Open a socket of the right type for sending to this port."""
         if port.kind == "subscribers":
             subscriber = _RawSubscriber(port)

@@ -73,7 +73,7 @@ class Seaweed:
                     client.create_bucket(Bucket=BUCKET)
                 for _ in range(2):  # The first write starts creating volumes, and the second waits for that.
                     client.put_object(Bucket=BUCKET, Key="ready", Body=b"ready")
-            except (BotoCoreError, ClientError):
+            except BotoCoreError, ClientError:
                 return False
             return True
 

@@ -35,7 +35,7 @@ WALL = 1_700_000_000.0
 class MemoryServer:
     """A simulated server process with its disk. It is also the transport and the operator log of its core."""
 
-    def __init__(self, cluster: "MemoryCluster", number: int) -> None:
+    def __init__(self, cluster: MemoryCluster, number: int) -> None:
         self.cluster = cluster
         self.name = f"s{number}"
         self.endpoint = f"tcp://127.0.0.1:{5560 + number}"

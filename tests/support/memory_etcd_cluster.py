@@ -18,7 +18,7 @@ ADDRESSES = tuple(f"etcd{number}:2379" for number in range(MEMBERS))
 class EtcdServer(MemoryServer):
     """A server whose log is in etcd."""
 
-    cluster: "EtcdCluster"
+    cluster: EtcdCluster
     cancel_watch: Callable[[], None] | None = None
     """Cancels the server's current watch."""
     bandwidth: float | None = None

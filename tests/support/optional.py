@@ -116,7 +116,7 @@ def _has_ipv6() -> bool:
     """Containers often have IPv6 sockets, but no address to bind them to."""
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6, dualstack_ipv6=True).close()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return True
 
@@ -133,7 +133,7 @@ def _has_docker() -> bool:
 def _can_run_as_nobody() -> bool:
     try:
         return _succeeds(sys.executable, "-c", f"import twisted; open({__file__!r})", user="nobody", cwd="/")
-    except (PermissionError, KeyError):
+    except PermissionError, KeyError:
         return False
 
 

@@ -4,7 +4,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from threading import Event
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar
 
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
@@ -25,8 +25,6 @@ from bulletin.roles.supervisor.layout import DEFAULT_DATA
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
 from bulletin.storage.offline.offline_copy import ProgressCallback
-
-T = TypeVar("T")
 
 
 class Options(CommandParser):
@@ -112,7 +110,7 @@ class Admin(CommandJob):
         """Translate a message, and print it as a list item."""
         self.show.line("- " + escape_controls(self.show.language.translate(template, **values)))
 
-    async def run_in_thread(self, work: Callable[[ProgressCallback], T]) -> T:
+    async def run_in_thread[T](self, work: Callable[[ProgressCallback], T]) -> T:
         """Run a long operation in a thread, and show its progress on a terminal.
 
         :param work: receives a progress callback. After Ctrl-C the callback raises ``InterruptedError``, and

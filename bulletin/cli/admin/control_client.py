@@ -171,7 +171,7 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
         answer = await http_client.send_request(
             admin.reactor, server, "POST /barrier", BARRIER_TIMEOUT_SECONDS + 1.0
         )
-    except (OSError, ConnectError, ConnectionClosed, DeferTimeoutError):
+    except OSError, ConnectError, ConnectionClosed, DeferTimeoutError:
         return False
     return answer.status == HTTPStatus.OK and bool(json.loads(answer.body)["current"])
 
@@ -194,7 +194,7 @@ async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") 
         answer = await http_client.send_request(
             admin.reactor, server, request, PROBE_TIMEOUT_SECONDS, body=body, bytes_max=FRAME_BYTES_MAX
         )
-    except (OSError, ConnectError, ConnectionClosed, DeferTimeoutError):
+    except OSError, ConnectError, ConnectionClosed, DeferTimeoutError:
         return None
     return dict(json.loads(answer.body)) if answer.status == HTTPStatus.OK else None
 

@@ -63,7 +63,7 @@ async def _check_role(admin: Admin, name: str, address: HostPort) -> HealthRepor
         metrics = await http_client.send_request(
             admin.reactor, endpoint, "GET /metrics", seconds, bytes_max=MIB
         )
-    except (ConnectError, ConnectionClosed, DeferTimeoutError):
+    except ConnectError, ConnectionClosed, DeferTimeoutError:
         return HealthReport(name, address)
     version, web = _VERSION.search(metrics.body), _WEB_PORT.search(metrics.body)
     problem = None if ready.status == 200 else ready.body.strip()

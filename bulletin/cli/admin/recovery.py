@@ -344,7 +344,7 @@ async def _inspect_servers(admin: Admin, servers: Sequence[Path], repairs: Repai
     for server in servers:
         try:
             disks.append(await deferToThread(inspect_server, server, repairs))
-        except (DirectoryInUse, StoppedByBug):  # Its data is intact, and may be the newest.
+        except DirectoryInUse, StoppedByBug:  # Its data is intact, and may be the newest.
             raise
         except UserError as error:
             admin.print_item(skip_template(error), **error.values)

@@ -26,5 +26,5 @@ def probe_login(page_url: str) -> Reason | None:
                     "POST", f"{page_url}api/sso_exchange", json=fields, headers=host | {"Cookie": cookies}
                 )
         return {reason.word: reason for reason in Reason}[reply.json()["motivo"]]
-    except (urllib3.exceptions.HTTPError, ValueError, LookupError, TypeError):
+    except urllib3.exceptions.HTTPError, ValueError, LookupError, TypeError:
         return None

@@ -4,14 +4,14 @@ import os
 import re
 import shlex
 import unicodedata
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, Final, NamedTuple
 
 import attrs
 
 from bulletin.cli.arguments import CHANNEL, FILE, POST_TEXT, USER
 from bulletin.cli.catalogue import ENTRIES
-from bulletin.cli.parser import Argument, Command, CommandFunction, load_command
+from bulletin.cli.parser import Argument, Command, load_command
 from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import NameCache, closest_match
 from bulletin.core.board.text.mentions import UNSPACED
@@ -56,7 +56,7 @@ FIRST_COMMANDS: Final = (
 """The commands that the help explains, and that tab completion offers first."""
 
 
-def command(
+def command[CommandFunction: Callable[..., Awaitable[int | None]]](
     portuguese: str, name: str, summary: str, *arguments: Argument, **options: Any
 ) -> Callable[[CommandFunction], CommandFunction]:
     """Return a decorator that registers a slash command. See `Command` for the parameters."""

@@ -44,7 +44,7 @@ class People:
         """Fetch the user's notification levels, groups and followed threads. Return the settings, or nothing after a failure."""
         try:
             settings = await self._board.settings(mine=True)
-        except (Refused, NoAnswer):
+        except Refused, NoAnswer:
             return {}
         self._renderer.notification_levels = notification_levels(settings)
         self._renderer.settings = settings

@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Set as AbstractSet
 from contextlib import suppress
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from twisted.internet.defer import CancelledError, Deferred, DeferredList
 from twisted.logger import Logger
@@ -11,7 +11,7 @@ from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.outage_notice import OutageMonitor, is_transient
 from bulletin.cli.output import crash_message
 from bulletin.client.api import Board
-from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused, as_definite
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused, as_definite
 from bulletin.client.space_names import fetch_space_names
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.text import validation
@@ -21,12 +21,10 @@ from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.directory import FindPeople, PeopleFound
 from bulletin.core.operations.people_replies import People
-from bulletin.core.operations.replies import ChannelNames, PublishedPage
+from bulletin.core.operations.replies import ChannelNames, PublishedPage, Result
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.operations.threads import ThreadList
 from bulletin.i18n import UserError
-
-T = TypeVar("T")
 
 RETRY_DELAY_SECONDS: Final = 1.0
 """The pause before a failed request to the board is retried, if the chat session needs its result."""
@@ -79,7 +77,7 @@ class RetryingClient(Board):
         if self.outage_monitor is not None:
             self.outage_monitor.record_outcome(outcome)
 
-    async def retry(self, request: Callable[[], Awaitable[T]]) -> T:
+    async def retry[T](self, request: Callable[[], Awaitable[T]]) -> T:
         """Make a request. At a terminal, repeat it until it succeeds or is refused permanently."""
         reported_disk_full = False
         while True:
@@ -131,7 +129,7 @@ class RetryingClient(Board):
 
     # Names
 
-    async def ask(
+    async def ask[AnyResult: Result](
         self,
         request: Write | Query,
         expected: type[AnyResult],
@@ -167,7 +165,7 @@ class RetryingClient(Board):
     async def _look_up(self, users: AbstractSet[str]) -> None:
         try:
             await self.people_named(*sorted(users))
-        except (Refused, NoAnswer):
+        except Refused, NoAnswer:
             self.names.looked_up -= users  # their next post retries
 
     async def refresh_channels(self) -> None:
@@ -236,11 +234,11 @@ class RetryingClient(Board):
 
     # Coroutines
 
-    def start(self, coroutine: Coroutine[Any, Any, Any]) -> "Deferred[None]":
+    def start(self, coroutine: Coroutine[Any, Any, Any]) -> Deferred[None]:
         """Run a coroutine in the background, and report unexpected failures."""
         return Deferred.fromCoroutine(coroutine).addErrback(self._on_failure)
 
-    async def wait_at_most(self, seconds: float, deferred: "Deferred[None]") -> bool:
+    async def wait_at_most(self, seconds: float, deferred: Deferred[None]) -> bool:
         """Wait at most ``seconds`` for a Deferred, and return whether it fired in time."""
         timer = self.start(self.link.sleep(seconds))
         _, first = await DeferredList([deferred, timer], fireOnOneCallback=True)

@@ -41,7 +41,7 @@ async def run_session(client: CommandRunner) -> int:
     return await (run_interactive(client) if at_terminal() else run_script(client, standard_input(client)))
 
 
-def standard_input(client: CommandRunner) -> Callable[[], "Deferred[str | None]"]:
+def standard_input(client: CommandRunner) -> Callable[[], Deferred[str | None]]:
     """Return a function that reads the next line of standard input, or None at the end."""
     input_lines = read_lines(os.fdopen(0, "rb", closefd=False))
 
@@ -54,7 +54,7 @@ def standard_input(client: CommandRunner) -> Callable[[], "Deferred[str | None]"
     return lambda: client.wait_in_thread(read)
 
 
-async def run_script(client: CommandRunner, next_line: Callable[[], "Deferred[str | None]"]) -> int:
+async def run_script(client: CommandRunner, next_line: Callable[[], Deferred[str | None]]) -> int:
     """Execute lines in order until the input ends or the board does not answer."""
     client.run_until_interrupted(EXIT_INTERRUPTED)
     renderer = Renderer(client.show, client.options["user"], client.now, None)
@@ -112,7 +112,7 @@ async def run_interactive(client: CommandRunner) -> int:
     return EXIT_OK
 
 
-async def _run_prompt(session: Session, screen: "Terminal") -> Refused | None:
+async def _run_prompt(session: Session, screen: Terminal) -> Refused | None:
     """Run a session at the prompt. Return the refusal if the login fails, or else None."""
     refusals: list[Refused] = []
 
@@ -155,6 +155,6 @@ def _name_error(client: CommandRunner, name: str) -> str | None:
     return None
 
 
-def from_asyncio(coroutine: Coroutine[Any, Any, Any]) -> "Deferred[Any]":
+def from_asyncio(coroutine: Coroutine[Any, Any, Any]) -> Deferred[Any]:
     """Run an asyncio coroutine, and return a Deferred for its result."""
     return Deferred.fromFuture(asyncio.ensure_future(coroutine))

@@ -137,7 +137,7 @@ class Session:
         """Yield the completions for the text before the cursor, using the cached names."""
         return complete(before, self.board.names, self.show.language)
 
-    def refresh_completions(self, before: str) -> "Deferred[None]":
+    def refresh_completions(self, before: str) -> Deferred[None]:
         """Refresh the name cache if the cursor is in a user or channel name."""
         if (name := name_at_cursor(before)) is None:
             return succeed(None)

@@ -143,7 +143,7 @@ class Subscriptions:
             await shown
 
     async def _show_events(
-        self, channel: str | None, since: int | None, caught_up: "Deferred[None]", news_after: int | None
+        self, channel: str | None, since: int | None, caught_up: Deferred[None], news_after: int | None
     ) -> None:
         renderer, is_interactive = self._renderer, self._board.is_interactive
         names = () if channel is None else (channel,)

@@ -50,7 +50,7 @@ _LOOSE: Final = N_("Some accents were copied apart from their letters. Check the
 _log = Logger()
 
 
-def open_terminal(language: Language, encoding: str) -> "Terminal":
+def open_terminal(language: Language, encoding: str) -> Terminal:
     """Create a `Terminal` on standard input and standard output."""
     stdin = os.fdopen(0, encoding=encoding, closefd=False)
     stdout = os.fdopen(1, "w", encoding=encoding, closefd=False)
@@ -79,7 +79,7 @@ class SessionCompleter(Completer):
     :param session: provides the completions.
     """
 
-    def __init__(self, session: "Session") -> None:
+    def __init__(self, session: Session) -> None:
         self._session = session
         self._last_event: CompleteEvent | None = None
 
@@ -88,7 +88,7 @@ class SessionCompleter(Completer):
 
     async def get_completions_async(
         self, document: Document, complete_event: CompleteEvent
-    ) -> AsyncGenerator[Completion, None]:
+    ) -> AsyncGenerator[Completion]:
         # If the user keeps typing, prompt_toolkit repeats the call with the same event. That Tab was pressed
         # for the earlier text, so it is ignored.
         if complete_event is not self._last_event:
@@ -109,7 +109,7 @@ class _SecretPrompt:
     """
 
     question: str
-    answered: "Deferred[str]"
+    answered: Deferred[str]
     line: Document
 
 
@@ -153,7 +153,7 @@ class Terminal:
             else:
                 app.invalidate()
 
-    def ask_secret(self, question: str) -> "Deferred[str]":
+    def ask_secret(self, question: str) -> Deferred[str]:
         """Replace the prompt with a password prompt until `end_secret` is called.
 
         :returns: a Deferred for the answer, which is empty if the user cancels.
@@ -208,14 +208,14 @@ class Terminal:
         while True:
             try:
                 answer = str(await self._run(prompt.prompt_async(handle_sigint=False))).strip()
-            except (EOFError, asyncio.CancelledError):
+            except EOFError, asyncio.CancelledError:
                 return None
             error = validate(answer)
             if error is None:
                 return answer
             self.show([((Style.NOTICE, error),)])
 
-    async def read_lines(self, session: "Session", history: Path | None) -> None:
+    async def read_lines(self, session: Session, history: Path | None) -> None:
         """Pass input to the session until it ends, the user quits, or `stop` is called.
 
         :param history: the file for the input history, or None to keep it in memory.
@@ -241,7 +241,7 @@ class Terminal:
         buffer.on_text_changed += self._on_text_changed
         try:
             await self._run(self._prompt.prompt_async(handle_sigint=False, set_exception_handler=False))
-        except (EOFError, asyncio.CancelledError):
+        except EOFError, asyncio.CancelledError:
             return
         finally:
             self._prompt = self._secret = None

@@ -22,7 +22,7 @@ if sys.platform == "win32":
 
         _high_surrogate = ""
 
-        def cooked_mode(self) -> "contextlib.AbstractContextManager[None]":
+        def cooked_mode(self) -> contextlib.AbstractContextManager[None]:
             return contextlib.nullcontext()
 
         def read_keys(self) -> list[KeyPress]:
@@ -58,7 +58,7 @@ else:
             super().__init__(stdin)
             self._suspended = False
 
-        def cooked_mode(self) -> "contextlib.AbstractContextManager[None]":
+        def cooked_mode(self) -> contextlib.AbstractContextManager[None]:
             return super().cooked_mode() if self._suspended else contextlib.nullcontext()
 
         async def suspend(self) -> None:

@@ -174,7 +174,7 @@ class ExportDirectory:
             source = {key: manifest[key] for key in self._source}
             for fields in manifest["conversations"]:
                 self.add(Conversation(**fields))
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             raise self._foreign_file_error(MANIFEST) from None
         if source != self._source and source["user"] == self._source["user"]:
             template = N_(

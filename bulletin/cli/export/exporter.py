@@ -290,7 +290,7 @@ class Exporter:
             posts = (read_flat(json.loads(line)) for line in lines if line.strip())
             try:
                 yield from takewhile(lambda post: post.seq <= last_seq, posts)
-            except (ValueError, Refusal):
+            except ValueError, Refusal:
                 message = N_("{file} is damaged. Move it away, or choose another directory.")
                 raise UserError(message, file=str(path)) from None
 

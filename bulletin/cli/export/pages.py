@@ -182,7 +182,7 @@ class ConversationPage:
         if post.poll:
             yield self._poll(post.poll)
         if post.files:
-            yield element("ul", *map(self._attachment, post.files, paths), class_="files")
+            yield element("ul", *map(self._attachment, post.files, paths, strict=False), class_="files")
         if post.reactions:
             reactions = (
                 element("li", f"{emoji} ", self._name_list(users)) for emoji, users in post.reactions

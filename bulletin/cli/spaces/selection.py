@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
-from typing import TypeVar
 
 from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
@@ -21,8 +20,6 @@ from bulletin.core.errors import N_
 from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.trash import TrashedItem
 from bulletin.i18n import UserError
-
-T = TypeVar("T", Space, TrashedItem)
 
 
 def is_pattern(client: CommandRunner, typed: str) -> bool:
@@ -94,7 +91,9 @@ async def select_spaces(
     return _combine(client, named, matched, restores=restores)
 
 
-def _combine(client: CommandRunner, named: Sequence[T], matched: Sequence[T], *, restores: bool) -> list[T]:
+def _combine[T: (Space, TrashedItem)](
+    client: CommandRunner, named: Sequence[T], matched: Sequence[T], *, restores: bool
+) -> list[T]:
     """Add what patterns matched to what was named, but skip and name the matches that may still be in use.
 
     :param restores: whether the change only gives something back, and so harms no class that is in use.

@@ -117,7 +117,7 @@ def classify_response(address: str, response: BaseHTTPResponse, *, may_be_unknow
     status = response.status
     try:
         reply = json.loads(response.read(RESPONSE_BYTES_MAX))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         reply = None
     if not isinstance(reply, dict) or reply.get("status") not in (SUCCESS, SUCCESS_SHORT, ERROR):
         return _classify_foreign(address, response, is_json=reply is not None)

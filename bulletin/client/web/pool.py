@@ -87,7 +87,7 @@ class WebPool:
     has_wrong_key: Final = False
 
     def __init__(
-        self, role: "Role", caller: Caller, addresses: Sequence[str], linked: Callable[[int, bool], object]
+        self, role: Role, caller: Caller, addresses: Sequence[str], linked: Callable[[int, bool], object]
     ) -> None:
         self._role, self._caller, self._linked = role, caller, linked
         self._routes: Final = [_Route(number, WebSession(url)) for number, url in enumerate(addresses)]
@@ -206,7 +206,7 @@ class WebPool:
         name = OPERATIONS_BY_NAME[attempt.operation].name_in(Dialect.SERVICE)
         try:
             body = pack({"service": name, "data": reply.fields | {"id": attempt.id}})
-        except (ValueError, OverflowError, RecursionError):
+        except ValueError, OverflowError, RecursionError:
             self._set_problem(route, not_a_board(route.session.address, reply.status))
         else:
             self._set_problem(route, None)

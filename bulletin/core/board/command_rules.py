@@ -17,7 +17,7 @@ Pitfalls:
 
 from collections.abc import Callable
 from enum import Enum, Flag, auto
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -29,8 +29,6 @@ from bulletin.core.board.results import HandlerResult
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
-
-P = TypeVar("P", bound=Payload | None)
 
 
 class Access(Enum):
@@ -94,7 +92,7 @@ POST: Final = Target(_require_post, "seq")
 A deleted post is refused as `CommandRule.live` says.
 """
 
-Permission = Callable[[BoardSettings, Actor, Command, P], bool]
+type Permission[P: Payload | None] = Callable[[BoardSettings, Actor, Command, P], bool]
 
 
 def anybody(_settings: BoardSettings, _actor: Actor, _command: Command, _payload: object) -> bool:
@@ -116,7 +114,7 @@ def in_channel(permits: Callable[[BoardSettings, str, AuthMethod, str], bool]) -
 
 
 @attrs.frozen(eq=False, kw_only=True)
-class CommandRule(Generic[P]):
+class CommandRule[P: Payload | None]:
     """The declaration of a kind of command. Creating it adds it to :data:`COMMAND_RULES`.
 
     :param kind: its number in the log, which must never change.
@@ -157,7 +155,7 @@ class CommandRule(Generic[P]):
             raise ValueError("a command that applies to a channel or a post needs access to the channel")
         COMMAND_RULES[self.kind] = self
 
-    def draft(self, target: str, payload: P, message: str = "") -> "Draft":
+    def draft(self, target: str, payload: P, message: str = "") -> Draft:
         return Draft(self, target, message, payload)
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from enum import Enum, Flag, auto
 from math import isfinite
-from typing import Any, Final, Generic, Literal, NamedTuple, TypeVar
+from typing import Any, Final, Literal, NamedTuple
 
 import attrs
 
@@ -18,9 +18,6 @@ from bulletin.core.board.text.validation import CONTROL, check_length, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.limits import CLOCK_MAX, NAME_BYTES_MAX
-
-T = TypeVar("T")
-Record = TypeVar("Record", bound=NamedTuple)
 
 
 class Scope(Enum):
@@ -174,7 +171,7 @@ class Closure:
 
 
 @attrs.frozen
-class Values(Generic[T]):
+class Values[T]:
     """The type of a setting's values, and those that ``set`` accepts apart from None, which removes a value.
 
     :param default: what readers get if there is no value.
@@ -266,18 +263,18 @@ def _accept_nothing(_value: object) -> bool:
     return False
 
 
-def internal(_type: type[T]) -> Values[T]:
+def internal[T](_type: type[T]) -> Values[T]:
     """Describe plain values that only the servers write. A client can at most remove one."""
     return Values(_accept_nothing)
 
 
-def record(type_: type[Record]) -> Values[Record]:
+def record[Record: NamedTuple](type_: type[Record]) -> Values[Record]:
     """Like `internal`, for a named tuple."""
     build: Callable[..., Record] = type_
     return Values(_accept_nothing, fields=type_._fields, decode=lambda stored: build(*stored))
 
 
-def records(type_: type[Record]) -> Values[list[Record]]:
+def records[Record: NamedTuple](type_: type[Record]) -> Values[list[Record]]:
     """Like `internal`, for a list of named tuples."""
     return Values(_accept_nothing, decode=lambda stored: [*map(type_._make, stored)])
 

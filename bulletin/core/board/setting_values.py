@@ -227,7 +227,7 @@ class WaitingPost(NamedTuple):
         labels = (part for file in self.files for part in file if isinstance(part, str))
         return sum(len(text.encode()) for text in (self.text, *labels))
 
-    def stopped(self, problem: str) -> "WaitingPost":
+    def stopped(self, problem: str) -> WaitingPost:
         return self._replace(problem=problem, is_stopped=True, is_untold=True)
 
 

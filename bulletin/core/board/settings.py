@@ -8,7 +8,7 @@ declaration must never be removed.
 """
 
 from collections.abc import Iterable, Sequence
-from typing import Any, Final, Generic, TypeVar, cast
+from typing import Any, Final, cast
 
 from bulletin.core.board.identity_provider import LinkedIdentity, Provider
 from bulletin.core.board.mail_values import MailConfig, MailedLink, MailRound, StoredEmail
@@ -77,9 +77,6 @@ from bulletin.core.limits import (
     TEACHER_QUOTA_BYTES,
     USER_QUOTA_BYTES,
 )
-
-T = TypeVar("T")
-T_co = TypeVar("T_co", covariant=True)
 
 AUDIT_ENTRY_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
 """The names under which the ``ajustes`` operation returns the fields of an `AuditEntry`."""
@@ -153,26 +150,26 @@ DECLARED: Final = cast("Iterable[tuple[AnySetting, SettingRule]]", RULES.items()
 """All settings with their rules, in order of declaration."""
 
 RESTRICTING: Final[set[str]] = set()
-CLOSURES: Final[dict["AnySetting", Closure]] = {}
+CLOSURES: Final[dict[AnySetting, Closure]] = {}
 """The settings that restrict anything, and those that close a channel. Every post looks them up."""
 
-ANNOUNCING: Final[list["AnySetting"]] = []
+ANNOUNCING: Final[list[AnySetting]] = []
 """The settings that make a channel an announcement channel."""
 
 
-class Readable(str, Generic[T_co]):
+class Readable[T](str):
     """The name of a setting that is only read. Unlike `Setting` it is covariant, which inference needs."""
 
     __slots__ = ()
 
-    def decode(self, stored: Any) -> T_co | None:
+    def decode(self, stored: Any) -> T | None:
         """Return the value whose stored form is in a `SettingRow` or a ``set`` command."""
         decode = RULES[self].values.decode
-        value: T_co | None = stored if decode is None or stored is None else decode(stored)
+        value: T | None = stored if decode is None or stored is None else decode(stored)
         return value
 
 
-class Setting(Readable[T]):
+class Setting[T](Readable[T]):
     """The name of a setting, which tells the type checker that its values are of type ``T``.
 
     mypy reports a wrong value as *Cannot infer value of type parameter "T"*. After ``and`` or ``or``, write
@@ -190,7 +187,7 @@ def any_setting(name: str) -> AnySetting:
     return Setting(name)
 
 
-def declare(
+def declare[T](
     name: str, scope: Scope, key: Key, values: Values[T],
     writer: Writer, reader: Reader, audit: Audit, ends: Ends, *, restricts: bool | Closure,
     first_level: int = SERVED_LEVEL, personal: Sequence[Personal] | None = None,

@@ -5,14 +5,12 @@ from collections.abc import Callable, Iterable, Mapping, MutableMapping
 from itertools import groupby
 from operator import itemgetter
 from sys import intern
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.core.board.rows import GroupedSettings, Row, SettingGroup, SettingRow
 from bulletin.core.board.settings import DECLARED, RESTRICTING, RULES, AnySetting, Readable, Setting
 
-T = TypeVar("T")
-
-Watcher = Callable[[str, str, T | None, T | None], object]
+type Watcher[T] = Callable[[str, str, T | None, T | None], object]
 """Receives the subject and the key of a value that has just been set, then the old value and the new one."""
 
 Table = MutableMapping[str, MutableMapping[str, Any]]
@@ -60,23 +58,23 @@ class SettingsStore:
             # Channels and users have many settings, but interning every post's name would cost memory.
             table[subject if is_compact else intern(subject)] = values
 
-    def get(self, setting: Readable[T], subject: str = "", which: str = "") -> T | None:
+    def get[T](self, setting: Readable[T], subject: str = "", which: str = "") -> T | None:
         return self._values[setting].get(subject, _EMPTY).get(which)
 
-    def get_or_default(self, setting: Readable[T], subject: str = "") -> T:
+    def get_or_default[T](self, setting: Readable[T], subject: str = "") -> T:
         """Return the value of a setting without a key, or else the default of its declaration."""
         default: T = RULES[setting].values.default
         return self.get_all(setting, subject).get("", default)
 
-    def get_all(self, setting: Readable[T], subject: str = "") -> Mapping[str, T]:
+    def get_all[T](self, setting: Readable[T], subject: str = "") -> Mapping[str, T]:
         """Return a setting's values for one channel or user. Don't keep the result across a change."""
         return self._values[setting].get(subject, _EMPTY)
 
-    def by_subject(self, setting: Readable[T]) -> Mapping[str, Mapping[str, T]]:
+    def by_subject[T](self, setting: Readable[T]) -> Mapping[str, Mapping[str, T]]:
         """Return a live view of a setting's values for all channels or users."""
         return self._values[setting]
 
-    def set(self, setting: Setting[T], subject: str, which: str, value: T | None) -> None:
+    def set[T](self, setting: Setting[T], subject: str, which: str, value: T | None) -> None:
         """Set a value, or remove it if ``value`` is None. This writes a row even if nothing changes."""
         subjects = self._values[setting]
         values = subjects.get(subject, {})
@@ -104,7 +102,7 @@ class SettingsStore:
         if which in self.get_all(setting, subject):
             self.set(setting, subject, which, None)
 
-    def watch(self, setting: Setting[T], watcher: Watcher[T], *, replays: bool = True) -> None:
+    def watch[T](self, setting: Setting[T], watcher: Watcher[T], *, replays: bool = True) -> None:
         """Call ``watcher`` after each `set` of a setting. Watchers run in the order in which they were added.
 
         :param replays: whether it first gets each existing value, as a new one.

@@ -152,7 +152,7 @@ class StateMachine(CheckedState):
             outcome = Outcome(position, answer, attempt.original is not None, tuple(self.rows), post)
             self.rows.clear()
             self._update_digest(outcome, attempt, command.revision)
-        except (UnknownCommandError, MemoryError):
+        except UnknownCommandError, MemoryError:
             raise
         except Exception as error:
             raise CommandFailed(position, encoded, describe_cause(error)) from error

@@ -65,7 +65,7 @@ class EtcdBackend:
         self,
         prefix: str,
         members: Sequence[str],
-        rng: "Random",
+        rng: Random,
         send: Callable[[EtcdRequest], None],
         admin_command: str = "bulletin",
     ) -> None:

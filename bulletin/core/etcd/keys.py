@@ -360,5 +360,5 @@ def _encode(data: bytes) -> str:
 def _unpack(data: bytes) -> Any:
     try:
         return msgpack.unpackb(data, max_map_len=0, max_ext_len=0)
-    except (ValueError, msgpack.UnpackException):
+    except ValueError, msgpack.UnpackException:
         return None

@@ -69,9 +69,9 @@ class EtcdRequest:
     member_number: int
     path: str
     body: Json
-    task: "Task | None" = None
+    task: Task | None = None
 
-    def __await__(self) -> Generator["EtcdRequest", Json, Json]:
+    def __await__(self) -> Generator[EtcdRequest, Json, Json]:
         """Suspend the calling task until the response arrives."""
         return (yield self)
 

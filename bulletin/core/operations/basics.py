@@ -212,7 +212,7 @@ class ListUsers(Query):
     after: Annotated[str | None, _AFTER] = None
 
 
-def _read_new_channel(fields: Fields) -> "CreateChannel":
+def _read_new_channel(fields: Fields) -> CreateChannel:
     request = from_fields(CreateChannel, fields)
     if request.announcements and request.threads:
         raise Refusal(Code.INVALID_FIELD, "fios", Reason.ONE_KIND)
@@ -338,7 +338,7 @@ PAGE_FIELDS: Final = (
 )
 
 
-def _read_history(fields: Fields) -> "History":
+def _read_history(fields: Fields) -> History:
     """Parse a request for the history of a channel (``canal``) or, if none is named, an inbox (``user``).
 
     If both ``desde`` (after) and ``antes`` (before) are given, the page holds the oldest posts between them.
@@ -415,7 +415,7 @@ class SearchCloseMatches(Search):
 _PLACE_OF_POST: Final = (("channel", OPTIONAL_CHANNEL), ("receiver", _OPTIONAL_RECEIVER))
 
 
-def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
+def _read_edit(message: Field | None, fields: Fields) -> EditPost:
     text = "" if message is None else message.read(fields)
     user = _EDITING_USER.read(fields)
     stream, receiver = OPTIONAL_CHANNEL.read(fields), ""
@@ -470,7 +470,7 @@ class EditPost(Write):
         return None if self.message else [self.stream]
 
 
-def _read_reaction(fields: Fields) -> "React":
+def _read_reaction(fields: Fields) -> React:
     stream = OPTIONAL_CHANNEL.read(fields)
     receiver = stream or _OPTIONAL_RECEIVER.read(fields) or CHANNEL.refuse_missing(fields)
     user, seq, emoji, removes = (field.read(fields) for _, field in fields_of(React))

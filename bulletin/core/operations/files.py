@@ -73,13 +73,13 @@ def _media_type(raw: object, field: str) -> str:
     return text
 
 
-def _files(raw: object, field: str) -> tuple["Attachment", ...]:
+def _files(raw: object, field: str) -> tuple[Attachment, ...]:
     if not isinstance(raw, list) or len(raw) > FILES_PER_POST:
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
     return tuple(map(_check_description, list_of(object_of(Attachment))(raw, field)))
 
 
-def _check_description(file: "Attachment") -> "Attachment":
+def _check_description(file: Attachment) -> Attachment:
     if validation.is_blank(file.description):  # It would leave a picture without a name.
         return attrs.evolve(file, description="")
     room = FILE_NAME_BYTES_MAX - len(file.name.encode())
@@ -120,7 +120,7 @@ _FILE: Final = Field("arquivo file", hex_id)
 FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [to_fields(file) for file in files])
 
 
-def _read_upload(fields: Fields) -> "Upload":
+def _read_upload(fields: Fields) -> Upload:
     """Read an upload request, and check the length of its data.
 
     Every piece but the last must have the full size, so that a piece's offset follows from its number.

@@ -1,7 +1,7 @@
 """The operations for saved posts, reminders and scheduled posts. All need a token."""
 
 from collections.abc import Sequence
-from typing import Annotated, Final, TypeVar
+from typing import Annotated, Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import saved_posts, scheduling
@@ -57,10 +57,10 @@ _LANGUAGE: Final = Field("idioma language", validation.name, "")
 _NUMBER: Final = number_field("numero number", 1, CLOCK_MAX, required=True)
 _NOTE: Final = validation.Text(NOTE_BYTES_MAX, validation.is_blank, validation.CONTROL_IN_TEXT)
 
-_Addressed = TypeVar("_Addressed", "SavePost", "RemindOfPost", "SchedulePost")
 
-
-def _read_addressed(cls: type[_Addressed], fields: Fields) -> _Addressed:
+def _read_addressed[Addressed: (SavePost, RemindOfPost, SchedulePost)](
+    cls: type[Addressed], fields: Fields
+) -> Addressed:
     request = from_fields(cls, fields)
     if not (request.channel or request.receiver):
         CHANNEL.refuse_missing(fields)
@@ -128,7 +128,7 @@ class RemindOfPost(Write):
         return Scheduled(answer.clock, self.at)
 
 
-def _read_schedule(fields: Fields) -> "SchedulePost":
+def _read_schedule(fields: Fields) -> SchedulePost:
     request = _read_addressed(SchedulePost, fields)
     if request.is_anonymous:
         raise Refusal(Code.FORBIDDEN, "anonima", Reason.ANONYMOUS_NOT_SCHEDULED)

@@ -144,7 +144,7 @@ class DeleteRecent(Write):
 # Links.
 
 
-def _read_new_link(fields: Fields) -> "CreateLink":
+def _read_new_link(fields: Fields) -> CreateLink:
     request = from_fields(CreateLink, fields)
     if request.kind is LinkKind.RESET and not request.which:
         WHICH.refuse_missing(fields)

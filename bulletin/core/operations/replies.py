@@ -102,7 +102,7 @@ def _settings(raw: object, field: str) -> dict[str, Any]:
     settings = of_type(dict, raw, field)
     try:
         pack(settings)
-    except (ValueError, OverflowError):  # a lone surrogate, or a number beyond 64 bits, at any depth
+    except ValueError, OverflowError:  # a lone surrogate, or a number beyond 64 bits, at any depth
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE) from None
     return settings
 

@@ -106,7 +106,7 @@ def _read_value(what: str, fields: Fields) -> Any:
     return None if raw is None else RULES[what].values.check(raw, field)
 
 
-def _read_set(fields: Fields) -> "SetSetting":
+def _read_set(fields: Fields) -> SetSetting:
     """Read a change of a setting, and validate its value. Fields that the setting doesn't use are ignored.
 
     Permissions are checked later, by the state machine.

@@ -83,14 +83,14 @@ class SpaceChannel:
     kind: Annotated[str, _KIND] = "chat"
 
 
-def role_pairs(request: "CreateSpace | SetRoles") -> list[tuple[str, str | None]]:
+def role_pairs(request: CreateSpace | SetRoles) -> list[tuple[str, str | None]]:
     """Return each user with their role. Of several, the highest counts."""
     removed = request.remove if isinstance(request, SetRoles) else ()
     lists = {None: removed, MEMBER: request.members, MODERATOR: request.moderators, OWNER: request.owners}
     return list({user: role for role, users in lists.items() for user in users}.items())
 
 
-def _read_with_roles(cls: "type[CreateSpace | SetRoles]", fields: Fields) -> Write:
+def _read_with_roles(cls: type[CreateSpace | SetRoles], fields: Fields) -> Write:
     request: CreateSpace | SetRoles = from_fields(cls, fields)
     if len(role_pairs(request)) > ROLES_PER_REQUEST_MAX:
         raise Refusal(Code.INVALID_FIELD, "membros", Reason.TOO_MANY_ITEMS)
@@ -124,7 +124,7 @@ class CreateSpace(Write):
 
     def new_channels(self) -> list[spaces.NewSpaceChannel]:
         titles = _DEFAULT_TITLES.get(self.language[:2].lower(), _DEFAULT_TITLES["pt"])
-        first, *others = self.channels or map(SpaceChannel, titles, spaces.SETTING_OF_KIND)
+        first, *others = self.channels or map(SpaceChannel, titles, spaces.SETTING_OF_KIND, strict=True)
         named = [(self.space, first), *((generated_name(self.space, each.title), each) for each in others)]
         return [spaces.NewSpaceChannel(name, channel.title, channel.kind) for name, channel in named]
 

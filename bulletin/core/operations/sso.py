@@ -155,7 +155,7 @@ class ShowProvider(Query):
     tariff = Tariff.FREE
 
 
-def _read_provider(fields: Fields) -> "SetProvider":
+def _read_provider(fields: Fields) -> SetProvider:
     request = from_fields(SetProvider, fields)
     for name in ("client_id", "label"):
         if request.issuer and not getattr(request, name):

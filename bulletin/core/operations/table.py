@@ -7,7 +7,7 @@ and a query needs a resolver in :mod:`bulletin.core.server.reading`.
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum, StrEnum, auto
 from functools import partial
-from typing import Annotated, ClassVar, Final, TypeVar
+from typing import Annotated, ClassVar, Final
 
 import attrs
 
@@ -103,7 +103,7 @@ class BaseRequest:
 
     __slots__ = ()
 
-    operation: ClassVar["Operation"]
+    operation: ClassVar[Operation]
     credential: ClassVar[Credential] = Credential.TOKEN
     tariff: ClassVar[Tariff] = Tariff.ORDINARY
 
@@ -230,10 +230,8 @@ OPERATIONS_BY_NAME: Final[dict[str, Operation]] = {}
 WRITE_NAMES: Final[set[bytes]] = set()
 """The names of all writes."""
 
-Request = TypeVar("Request", bound=Write | Query)
 
-
-def operation(
+def operation[Request: Write | Query](
     *names: str,
     result: type[Reply],
     budget: budgets.Budget,

@@ -43,7 +43,7 @@ class Elector(RaftState):
         raft_log: WriteAheadLog,
         membership: Membership,
         applied: int,
-        rng: "Random",
+        rng: Random,
         now: float,
         send_to_peer: Send,
         retain_seconds: float,

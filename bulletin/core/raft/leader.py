@@ -1,6 +1,6 @@
 """The leader's side of Raft: replication, commitment, membership changes and read index requests."""
 
-from typing import Final, TypeVar
+from typing import Final
 
 import attrs
 
@@ -17,8 +17,6 @@ from bulletin.core.log.messages import (
 )
 from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import pack_record
-
-Number = TypeVar("Number", int, float)
 
 MESSAGE_BYTES: Final = 128 * KIB
 """Bytes of entries per message. At 10 Mbit/s they take 0.1 s, so they barely delay the next heartbeat."""
@@ -338,6 +336,6 @@ class Leader:
         self._has_new_reads = False
 
 
-def _reached_by_quorum(values: list[Number]) -> Number:
+def _reached_by_quorum[Number: (int, float)](values: list[Number]) -> Number:
     """Given one value per voter, return the largest number that a majority of the values equal or exceed."""
     return sorted(values, reverse=True)[len(values) // 2]

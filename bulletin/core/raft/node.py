@@ -71,7 +71,7 @@ class Node(Elector):
         raft_log: WriteAheadLog,
         membership: Membership,
         applied: int,
-        rng: "Random",
+        rng: Random,
         clock: Callable[[], float],
         send_to_peer: Send,
         retain_seconds: float = LOG_RETENTION_SECONDS,

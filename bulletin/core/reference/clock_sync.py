@@ -174,7 +174,7 @@ class ClockRounds:
     :param log: logs a message. It is called with a key for rate limiting, and the message.
     """
 
-    def __init__(self, rng: "Random", log: Callable[[str, str], object], now: Instant) -> None:
+    def __init__(self, rng: Random, log: Callable[[str, str], object], now: Instant) -> None:
         self.clock = CorrectedClock(now)
         """The reference's own clock, which is corrected gradually.
 

@@ -87,7 +87,7 @@ class Coordinator:
     :param rng: generates the id of a new cluster.
     """
 
-    def __init__(self, record: ReferenceRecord, clock: LamportClock, rng: "Random", now: Instant) -> None:
+    def __init__(self, record: ReferenceRecord, clock: LamportClock, rng: Random, now: Instant) -> None:
         self._ranks = dict(record.ranks)
         self._document = None if record.document is None else BootstrapDocument.decode(record.document)
         self._cluster = record.cluster
@@ -227,7 +227,7 @@ class Coordinator:
 
     # Requests
 
-    def _handle_request(self, request: "ReferenceRequest", route: Route) -> "ReferenceReply":
+    def _handle_request(self, request: ReferenceRequest, route: Route) -> ReferenceReply:
         match request:
             case RankRequest():
                 return self._register(request)

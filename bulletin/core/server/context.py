@@ -40,7 +40,7 @@ class ServerContext:
     config: ServerConfig
     member: bytes
     store: Store
-    rng: "Random"
+    rng: Random
     clock: Callable[[], Instant]
     dispatch: Callable[..., None]
     schedule_turn: Callable[[], None]

@@ -5,7 +5,7 @@ A write without a handler proposes its ``draft``, and a query without one goes t
 """
 
 from collections.abc import Awaitable, Callable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.core.board.command_rules import CommandRule, Draft, Target
 from bulletin.core.board.commands import NO_FINDINGS, Findings
@@ -39,8 +39,7 @@ class RequestContext:
         return self._command(self.request, self.now(), draft, findings=findings)
 
 
-Operation = TypeVar("Operation", bound=Write | Query)
-Handler = Callable[[RequestContext, Operation], Awaitable[Result]]
+type Handler[Operation: Write | Query] = Callable[[RequestContext, Operation], Awaitable[Result]]
 Inspector = Callable[[RequestContext, Draft], Awaitable[Findings]]
 
 
@@ -53,7 +52,7 @@ class Features:
         self.for_guests: Final[set[type]] = set()
         self._inspectors: Final[dict[object, tuple[Inspector, Callable[[Draft], bool]]]] = {}
 
-    def handle(
+    def handle[Operation: Write | Query](
         self,
         operation: type[Operation],
         handler: Handler[Operation],

@@ -118,7 +118,7 @@ class Replica:
         self,
         context: ServerContext,
         opened: OpenedStore,
-        etcd: "EtcdBackend | None",
+        etcd: EtcdBackend | None,
         install_snapshot: Callable[[], object],
         now: Instant,
     ) -> None:
@@ -195,7 +195,7 @@ class Replica:
         self.peers.membership = self.membership
         context.addresses.update_from_membership(self.membership)
 
-    def _open_log(self, opened: OpenedStore, etcd: "EtcdBackend | None") -> Log:
+    def _open_log(self, opened: OpenedStore, etcd: EtcdBackend | None) -> Log:
         context, send = self._context, self.peers.send
         member, retain = context.member, context.config.retain_seconds
         if etcd is not None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Coroutine, Generator, Iterator, Sequence
 from enum import Enum, auto
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -19,10 +19,8 @@ from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
 
-T = TypeVar("T")
 
-
-class Step(Generic[T]):
+class Step[T]:
     """An asynchronous operation, such as a read or a log write, that a request's handler can await.
 
     If the operation fails, the ``await`` raises the `Refusal`.
@@ -30,7 +28,7 @@ class Step(Generic[T]):
 
     __slots__ = ()
 
-    def __await__(self) -> Generator["Step[T]", T, T]:
+    def __await__(self) -> Generator[Step[T], T, T]:
         return (yield self)
 
 
@@ -93,7 +91,7 @@ class NextTurn(Step[None]):
     """
 
 
-def slices(items: Sequence[T], size: int) -> Iterator[Sequence[T]]:
+def slices[T](items: Sequence[T], size: int) -> Iterator[Sequence[T]]:
     """Yield consecutive parts of at most ``size`` items."""
     return (items[first : first + size] for first in range(0, len(items), size))
 

@@ -153,14 +153,14 @@ class ServerCore:
         store: Store,
         opened: OpenedStore,
         *,
-        rng: "Random",
+        rng: Random,
         soon: CallSoon,
         later: CallLater,
         now: Callable[[], Instant],
         operator_log: OperatorLog,
         transport: ServerTransport | None = None,
         derive: DeriveKey = derive_at_once,
-        etcd: "EtcdBackend | None" = None,
+        etcd: EtcdBackend | None = None,
         push: PushGateway | None = None,
         mail: MailGateway | None = None,
         fetch_keys: FetchKeys = without_network,
@@ -302,7 +302,7 @@ class ServerCore:
         try:
             (frame,) = parts
             message = broker_wire.TO_SERVER.decode(frame)
-        except (Refusal, ValueError):
+        except Refusal, ValueError:
             self._report_malformed("brokers", "a broker")
         else:
             self._dispatch(self._on_broker_message, number, message)
@@ -365,7 +365,7 @@ class ServerCore:
                         self._on_peer_message(replica, frame.sender, message)
             except Forked:
                 replica.refuse_fork(frame.sender)
-            except (LogDamaged, Refusal):  # It was corrupted in transit, or is from another version.
+            except LogDamaged, Refusal:  # It was corrupted in transit, or is from another version.
                 self._report_malformed("peers", "another server")
             if frame.entry:
                 replica.check_digests(self.now)
@@ -411,18 +411,18 @@ class ServerCore:
         try:
             (frame,) = parts
             reply = reference_wire.decode_reply(frame)
-        except (Refusal, ValueError):
+        except Refusal, ValueError:
             self._report_malformed("reference", "the reference")
         else:
             self._dispatch(lambda: self.reference.receive(reply, self.replica, self.transport, self.now))
 
     # Inputs from etcd
 
-    def from_etcd(self, request: "EtcdRequest", response: "Json | str") -> None:
+    def from_etcd(self, request: EtcdRequest, response: Json | str) -> None:
         """Handle etcd's response to a request. A string says why there was no response."""
         self._dispatch(self._on_etcd_response, request, response)
 
-    def _on_etcd_response(self, request: "EtcdRequest", response: "Json | str") -> None:
+    def _on_etcd_response(self, request: EtcdRequest, response: Json | str) -> None:
         assert self._etcd is not None, "a response from etcd, although the log is not in etcd"
         self._etcd.handle_response(request, response, self.now)
 
@@ -595,7 +595,7 @@ class ServerCore:
             self._tick_replica(self.replica)
         self.reference.tick(self.replica, self.leader, self.not_ready_reason(), self.now)
 
-    def _tick_etcd(self, etcd: "EtcdBackend") -> None:
+    def _tick_etcd(self, etcd: EtcdBackend) -> None:
         member = Member(self.member, self.config.name, self.bootstrap.endpoint, self.bootstrap.rank or 1)
         etcd.tick(member, self.now, empty=self.replica is None, may_create=self.config.expect != JOIN_ONLY)
         if self.replica is None and etcd.document is not None:

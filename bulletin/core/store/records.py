@@ -18,7 +18,7 @@ from base64 import b64decode
 from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter, itemgetter
 from sys import intern
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 from urllib.parse import quote
 
 import attrs
@@ -111,8 +111,6 @@ _REQUIRED_FIELDS: Final = _DEFAULTS.count(attrs.NOTHING)
 _AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
 _KINDS: Final = {int(kind): kind for kind in StreamKind}
 
-Decoded = TypeVar("Decoded")
-
 
 class RowDamaged(Exception):
     """A stored row is damaged or missing. The message names the row."""
@@ -165,7 +163,7 @@ def decode_row(table: str, key: int | str, body: Any) -> list[Any]:
     return values
 
 
-def _read(table: str, key: int | str, body: Any, factory: Callable[..., Decoded]) -> Decoded:
+def _read[Decoded](table: str, key: int | str, body: Any, factory: Callable[..., Decoded]) -> Decoded:
     """Decode a row, and return the result of calling ``factory`` with its values.
 
     :raises RowDamaged: the checksum is wrong.

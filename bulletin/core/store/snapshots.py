@@ -46,7 +46,7 @@ class SnapshotChunk:
         """Decode a chunk, or return None if the bytes are not a valid chunk."""
         try:
             values: Any = msgpack.unpackb(packed, max_array_len=6, max_map_len=0, max_ext_len=0)
-        except (ValueError, TypeError, msgpack.UnpackException):
+        except ValueError, TypeError, msgpack.UnpackException:
             return None
         match values:
             case [bytes(snapshot_id), int(index), int(size), bytes(hash_), int(offset), bytes(data)] if (

@@ -3,7 +3,7 @@
 import typing
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
-from typing import Annotated, Any, Final, NamedTuple, TypeVar
+from typing import Annotated, Any, Final, NamedTuple
 
 import attrs
 
@@ -103,10 +103,7 @@ class _Sized(typing.Protocol):
     def body(self) -> bytes: ...
 
 
-Row = TypeVar("Row", bound=_Sized)
-
-
-def batches(rows: Iterable[Row]) -> Iterator[tuple[Row, ...]]:
+def batches[Row: _Sized](rows: Iterable[Row]) -> Iterator[tuple[Row, ...]]:
     """Split requests or replies into batches that each fit into one frame."""
     batch: list[Row] = []
     size = 0

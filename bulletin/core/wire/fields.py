@@ -12,7 +12,7 @@
 from collections.abc import Callable, Mapping
 from enum import Enum
 from functools import cache, partial
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -23,7 +23,6 @@ from bulletin.core.limits import CLOCK_MAX, FRAME_BYTES_MAX, KIB, NESTING_INTERN
 Fields = Mapping[str, Any]
 """The inner map of a request or a reply."""
 
-T = TypeVar("T")
 
 _REQUIRED: Final = object()
 
@@ -107,7 +106,7 @@ class InlineObject(Field):
             return None
 
 
-def of_type(kind: type[T], raw: object, field: str) -> T:
+def of_type[T](kind: type[T], raw: object, field: str) -> T:
     """Return a raw value if it has exactly the type ``kind``, and refuse it otherwise."""
     if type(raw) is not kind:
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
@@ -137,7 +136,7 @@ fields_of: Final[Callable[[type], Schema]] = cache(_declared_fields)
 """Returns the wire fields that a class declares in its annotations."""
 
 
-def from_fields(cls: type[T], fields: Fields) -> T:
+def from_fields[T](cls: type[T], fields: Fields) -> T:
     """Build an instance of ``cls`` from decoded fields.
 
     :raises Refusal: for the first field that is missing or invalid.
@@ -176,8 +175,6 @@ def to_fields(value: object, schema: Schema | None = None, *, aliases: bool = Fa
                     fields[name] = attribute_value
     return fields
 
-
-Message = TypeVar("Message")
 
 ITEMS_MAX: Final = 16 * KIB
 """Maximum number of values in one frame of a :class:`MessageCodec`."""
@@ -252,7 +249,7 @@ FLAG: Final = OneOf((False, True))
 """A validator for the booleans that the board sends. A client's request needs ``is_true``."""
 
 
-def list_of(
+def list_of[T](
     check: Callable[[Any, str], T], items_max: int | None = None
 ) -> Callable[[object, str], tuple[T, ...]]:
     """Return a validator for a list whose items pass ``check``.
@@ -269,7 +266,7 @@ def list_of(
     return check_all
 
 
-def object_of(cls: type[T]) -> Callable[[object, str], T]:
+def object_of[T](cls: type[T]) -> Callable[[object, str], T]:
     """Return a validator that builds an instance of ``cls`` from a map."""
     return lambda raw, field: from_fields(cls, of_type(dict, raw, field))
 
@@ -299,7 +296,7 @@ TIMESTAMP: Final = Field("timestamp", Real(-1e12, 1e12))
 """The sender's time, in seconds since the epoch."""
 
 
-class MessageCodec(Generic[Message]):
+class MessageCodec[Message]:
     """A codec for the messages in one direction between two roles.
 
     Each message is sent as an array: its name, then its fields in order. The previous release drops an array

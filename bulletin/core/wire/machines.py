@@ -4,7 +4,7 @@ The broker answers by itself, so this works without a quorum and under every acc
 request by its exact bytes, because it does not decode requests.
 """
 
-from typing import Annotated, Final, TypeVar
+from typing import Annotated, Final
 
 from bulletin.core.board.text.validation import Text
 from bulletin.core.codec import pack, unpack
@@ -38,14 +38,11 @@ class MachineList:
     is_leaderless: Annotated[bool, Field("leaderless", FLAG, False)] = False
 
 
-AnyList = TypeVar("AnyList", bound=MachineList)
-
-
 def write_machines(machines: MachineList) -> bytes:
     return _REPLY_PREFIX + pack(to_fields(machines))
 
 
-def read_machines(body: bytes, cls: type[AnyList]) -> AnyList | None:
+def read_machines[AnyList: MachineList](body: bytes, cls: type[AnyList]) -> AnyList | None:
     """Decode a broker's list of machines, or return None if the body is some other reply.
 
     :raises Refusal: the list is invalid.

@@ -156,7 +156,7 @@ class _HeadsField(Field):
         super().__init__("", lambda raw, _: raw, pack=self._pack)
 
     @staticmethod
-    def _pack(heads: tuple["Head", ...]) -> dict[str, dict[str, int]]:
+    def _pack(heads: tuple[Head, ...]) -> dict[str, dict[str, int]]:
         packed: dict[str, dict[str, int]] = {"channels": {}, "users": {}}
         for head in heads:
             packed["channels" if head.kind is StreamKind.CHANNEL else "users"][head.stream] = head.seq

@@ -38,7 +38,7 @@ def read_record(server: Path) -> BackupStatus:
     """Return the record in a server's directory, or an empty one."""
     try:
         return BackupStatus(**json.loads((server / STATUS_FILE).read_bytes()))
-    except (OSError, ValueError, TypeError):  # the next backup replaces a missing or damaged record
+    except OSError, ValueError, TypeError:  # the next backup replaces a missing or damaged record
         return BackupStatus()
 
 

@@ -178,7 +178,7 @@ class Laboratory:
                 body=body,
                 bytes_max=16 * MIB,
             )
-        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
+        except ConnectError, ConnectionClosed, DeferredTimeoutError:
             return {}
         return json.loads(response.body) if response.status == 200 else {}
 

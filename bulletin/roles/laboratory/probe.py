@@ -47,7 +47,7 @@ class Session:
         """Return the fields of a JSON request if its field ``secret`` is right, and otherwise None."""
         try:
             fields = json.loads(body)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
         return fields if isinstance(fields, dict) and self.is_secret(fields.get("secret")) else None
 
@@ -59,7 +59,7 @@ class SocketTap:
     :param peer: the process at the other end, if there is only one.
     """
 
-    probe: "Probe"
+    probe: Probe
     outgoing: Describe
     incoming: Describe
     peer: str | None = None
@@ -84,7 +84,7 @@ class SocketTap:
             )
         try:
             event = (self.outgoing if type_ == "send" else self.incoming)(parts)
-        except (Refusal, ValueError):
+        except Refusal, ValueError:
             return None  # a subscription, or a malformed message, which the role itself reports
         if event is None:
             return None

@@ -70,7 +70,7 @@ class LaboratoryRoutes:
                 body=body,
                 bytes_max=16 * MIB,
             )
-        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
+        except ConnectError, ConnectionClosed, DeferredTimeoutError:
             raise Refusal(Code.OVERLOADED) from None
         if response.status != 200:
             raise Refusal(Code.MALFORMED)

@@ -112,7 +112,7 @@ class _FaultyTap(SocketTap):
     is_between_servers: bool = False
 
     @property
-    def server(self) -> "ServerProbe":
+    def server(self) -> ServerProbe:
         assert isinstance(self.probe, ServerProbe)
         return self.probe
 

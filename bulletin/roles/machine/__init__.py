@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 __all__ = ["Options", "makeService"]
 
 
-def makeService(options: Options) -> "Process":
+def makeService(options: Options) -> Process:
     """Create the agent's service."""
     # Commands import this package for the topology alone, and shouldn't wait for the service's imports.
     from bulletin.roles.machine.service import Agent  # noqa: PLC0415

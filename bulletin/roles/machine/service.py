@@ -165,7 +165,7 @@ class Agent(Role):
             response = await http_client.send_request(
                 self.reactor, directory, "GET /state", REQUEST_TIMEOUT_SECONDS, bytes_max=FRAME_BYTES_MAX
             )
-        except (OSError, ConnectError, ConnectionClosed, DeferredTimeoutError):
+        except OSError, ConnectError, ConnectionClosed, DeferredTimeoutError:
             return  # the server is restarting
         state = json.loads(response.body)
         voters = {row["name"] for row in state["servers"] if row["votes"]}

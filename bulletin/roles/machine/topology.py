@@ -196,7 +196,7 @@ class Topology:
             self.pinned,
         )
 
-    def is_same_board(self, other: "Topology") -> bool:
+    def is_same_board(self, other: Topology) -> bool:
         return other.board == self.board and len({self.cluster, other.cluster} - {b""}) <= 1
 
     def alone_in(self, board: str, cluster: bytes) -> Self:
@@ -227,7 +227,7 @@ class Topology:
         """Return a copy in which the machines with these ids are removed."""
         return attrs.evolve(self, removed=self.removed.union(machines))
 
-    def merge(self, other: "Topology") -> Self:
+    def merge(self, other: Topology) -> Self:
         """Return a copy that also has everything that another machine's copy knows."""
         by_version = sorted(
             (*other.records, *self.records), key=lambda machine: (machine.version, machine.host)

@@ -117,7 +117,7 @@ def update_topology(directory: Path, change: Callable[[Topology], Topology]) -> 
         return after
 
 
-def watch_topology(role: "Role", path: Path | None, changed: Callable[[Topology], object]) -> None:
+def watch_topology(role: Role, path: Path | None, changed: Callable[[Topology], object]) -> None:
     """Call ``changed`` with the topology in a file, now and whenever it changes. Without a file, do nothing."""
     if path is None:
         return

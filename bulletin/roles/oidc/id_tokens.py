@@ -46,7 +46,7 @@ class IdTokenVerifier:
             _check_claims(claims, provider, nonce, time)
         except InvalidIdTokenError:
             raise
-        except (InvalidKeyIdError, BadSignatureError):
+        except InvalidKeyIdError, BadSignatureError:
             raise UnknownSignatureError("none of the provider's keys has signed it") from None
         except Exception as error:  # noqa: BLE001 - anybody can send a token, which must not stop the server
             raise InvalidIdTokenError(f"it is malformed ({type(error).__name__})") from None
@@ -62,7 +62,7 @@ def _signing_key(jwk: Any) -> Key | None:
         if members["kty"] == "RSA":
             return RSAKey.import_key(members)
         return ECKey.import_key(members) if members.get("crv") == "P-256" else None
-    except (JoseError, ValueError, LookupError, TypeError, AttributeError):
+    except JoseError, ValueError, LookupError, TypeError, AttributeError:
         return None
 
 

@@ -88,7 +88,7 @@ def _request(
         raise ProviderError(f"Cannot reach {origin}{route}: {error!s:.200}.") from error
     try:
         document = json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return response.status, {}
     return response.status, document if isinstance(document, dict) else {}
 

@@ -3,15 +3,13 @@
 from collections.abc import Callable
 from functools import partial
 from threading import Thread
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThreadPool
 from twisted.python.threadpool import ThreadPool
 
 from bulletin.core.errors import Reason
-
-T = TypeVar("T")
 
 
 class ProviderError(Exception):
@@ -31,5 +29,5 @@ class Workers:
         self._threads.threadFactory = partial(Thread, daemon=True)  # type: ignore[assignment]
         self._threads.start()
 
-    def run(self, function: Callable[[], T]) -> Deferred[T]:
+    def run[T](self, function: Callable[[], T]) -> Deferred[T]:
         return deferToThreadPool(self._reactor, self._threads, function)

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 __all__ = ["Options", "makeService"]
 
 
-def makeService(options: Options) -> "Process":
+def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-server``."""
     # These modules install a reactor, which must not happen before the options are parsed.
     from twisted.internet import reactor  # noqa: PLC0415

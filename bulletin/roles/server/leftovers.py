@@ -48,7 +48,7 @@ class PrefixState(StrEnum):
     """The name in use, at another address, which may be an alias of the same etcd."""
 
 
-async def find_leftovers(server: "ServerRole", recorded: Sequence[str], age: float) -> dict[str, PrefixState]:
+async def find_leftovers(server: ServerRole, recorded: Sequence[str], age: float) -> dict[str, PrefixState]:
     """Return the response body of ``POST /leftovers``: the state of each prefix, by its URL.
 
     :param recorded: the URLs of the prefixes that the board's predecessors used.
@@ -68,7 +68,7 @@ async def find_leftovers(server: "ServerRole", recorded: Sequence[str], age: flo
 
 
 async def _search_etcd(
-    etcd: "EtcdAdmin | None", recorded: Sequence[EtcdAddress], cluster: bytes
+    etcd: EtcdAdmin | None, recorded: Sequence[EtcdAddress], cluster: bytes
 ) -> dict[str, PrefixState]:
     if etcd is None:
         return {each.location: PrefixState.UNKNOWN for each in recorded}
@@ -89,7 +89,7 @@ async def _search_etcd(
                 BootstrapDocument.decode(start.document).cluster, cluster
             )
             is_nested = is_related and await _has_nested_board(etcd, name)
-        except (RequestFailed, LogMismatch, ValueError):
+        except RequestFailed, LogMismatch, ValueError:
             continue  # it stays unknown
         for each in recorded:
             if each.name == name and (is_related or {*each.members} & {*etcd.address.members}):
@@ -101,7 +101,7 @@ async def _search_etcd(
     return found
 
 
-async def _has_nested_board(etcd: "EtcdAdmin", name: str) -> bool:
+async def _has_nested_board(etcd: EtcdAdmin, name: str) -> bool:
     response = await etcd.request(TXN_PATH, EtcdKeys(name).list_all_but_log())
     return (
         sum(b64decode(kv["key"]).endswith(b"/board") for part in (0, 1) for kv in kvs_of(response, part)) > 1

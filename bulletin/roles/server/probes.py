@@ -40,7 +40,7 @@ def describe_attachments(listing: ServerList, bucket: Bucket | None) -> dict[str
     }
 
 
-async def probe(core: ServerCore | None, etcd: "EtcdAdmin | None", bucket: Bucket | None) -> dict[str, Any]:
+async def probe(core: ServerCore | None, etcd: EtcdAdmin | None, bucket: Bucket | None) -> dict[str, Any]:
     """Return the response body of ``POST /probe``, which is empty while the server has no data.
 
     ``limits`` is the result of `measure_limits`. ``etcd`` maps each member in ``--log`` to the reason why it

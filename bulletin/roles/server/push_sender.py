@@ -143,5 +143,5 @@ def _retry_after(response: HTTPResponse) -> float:
     """Return the seconds that ``Retry-After`` asks for, as a number or as a date; or 0."""
     try:
         return Retry().parse_retry_after(response.getheader("Retry-After", "0"))
-    except (InvalidHeader, ValueError, OverflowError):  # the last two are for absurd numbers and years
+    except InvalidHeader, ValueError, OverflowError:  # the last two are for absurd numbers and years
         return 0.0

@@ -56,7 +56,7 @@ class SelfCheck:
         core: ServerCore,
         now: Callable[[], Instant],
         *,
-        etcd: "EtcdAdmin | None",
+        etcd: EtcdAdmin | None,
         bucket: Bucket | None,
     ) -> None:
         self._name, self._data, self._core, self._now = name, data, core, now

@@ -104,7 +104,7 @@ class ServerRole(Role):
         self,
         options: Options,
         *,
-        rng: "Random | None" = None,
+        rng: Random | None = None,
         make_store: Callable[[Callable[..., object], Callable[[StoreError], object]], Store] | None = None,
         **arguments: Any,
     ) -> None:
@@ -424,7 +424,7 @@ class ServerRole(Role):
             self.log_notice(self._summary, urgent=False)
         return self._summary
 
-    def _record_etcd_prefix(self, server: "core.ServerCore") -> None:
+    def _record_etcd_prefix(self, server: core.ServerCore) -> None:
         """Record ``--log`` once it is known to be this board's, since a successor offers to delete it."""
         etcd, replica = self._unrecorded_etcd, server.replica
         if etcd is None or replica is None or not etcd.holds_log_of(replica.cluster):
@@ -439,7 +439,7 @@ class ServerRole(Role):
         with contextlib.suppress(OSError):  # a file was removed while the directory was being listed
             self._directory_bytes = sum(path.stat().st_size for path in self.options["data"].iterdir())
 
-    def _read_installed_version(self, server: "core.ServerCore") -> None:
+    def _read_installed_version(self, server: core.ServerCore) -> None:
         with contextlib.suppress(OSError):  # an installation is removing a directory; the next check follows
             installation = installation_stamp(), self.now().monotonic // VERSION_INTERVAL_SECONDS
             if installation != self._installation:

@@ -32,7 +32,7 @@ _log = Logger()
 class ServerSockets:
     """Owns a server's sockets and implements :class:`bulletin.core.server.interfaces.ServerTransport` with them."""
 
-    def __init__(self, role: "Role", options: Mapping[str, Any], server: "ServerCore") -> None:
+    def __init__(self, role: Role, options: Mapping[str, Any], server: ServerCore) -> None:
         self._role = role
         self._options = options
         self._server = server
@@ -134,7 +134,7 @@ class ServerSockets:
                     boards.append({"board": board, "address": address, "server": server})
         return boards
 
-    def _route(self, peer: "PeerAddress") -> str:
+    def _route(self, peer: PeerAddress) -> str:
         """Return the endpoint at which to connect to a peer.
 
         A board with one machine uses the loopback interface. Its recorded address may be outdated, or if this
@@ -145,7 +145,7 @@ class ServerSockets:
             return f"{TCP}127.0.0.1:{endpoint.rpartition(':')[2]}"
         return endpoint
 
-    def connect_peers(self, peers: "Iterable[PeerAddress]") -> None:
+    def connect_peers(self, peers: Iterable[PeerAddress]) -> None:
         """Connect to peers, replacing any previous connection. A peer without an endpoint is disconnected.
 
         If a new endpoint is invalid, the old connection is kept. Messages still queued for a replaced
@@ -215,7 +215,7 @@ class ServerSockets:
         self._server.publisher.has_subscribers = bool(self._subscribed_proxies)
 
 
-def _send(dealer: "Dealer", frame: bytes) -> None:
+def _send(dealer: Dealer, frame: bytes) -> None:
     try:
         dealer.send(frame)
     except QueueFull:

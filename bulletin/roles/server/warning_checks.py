@@ -51,7 +51,7 @@ class WarningChecks:
     :param data: the server's directory.
     """
 
-    def __init__(self, core: ServerCore, data: Path, etcd: "EtcdAdmin | None" = None) -> None:
+    def __init__(self, core: ServerCore, data: Path, etcd: EtcdAdmin | None = None) -> None:
         self._core, self._data, self._etcd = core, data, etcd
         self._known_to_etcd: set[str] = set()
         self._absences: dict[str, int] | None = None
@@ -94,7 +94,7 @@ class WarningChecks:
         absent |= {each.name for each in replica.membership.voters if each.id not in present}
         self._absences = {name: (self._absences or {}).get(name, 0) + 1 for name in sorted(absent)}
 
-    async def _fetch_known_servers(self, etcd: "EtcdAdmin") -> None:
+    async def _fetch_known_servers(self, etcd: EtcdAdmin) -> None:
         if (names := await etcd.known_servers()) is not None:
             self._known_to_etcd = {*names}
 

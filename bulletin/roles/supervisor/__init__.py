@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 __all__ = ["Options", "makeService"]
 
 
-def makeService(options: Options) -> "Process":
+def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-board``."""
     # Commands import this package for the layout alone, and shouldn't wait for the service's imports.
     from bulletin.roles.supervisor.service import make_supervisor  # noqa: PLC0415

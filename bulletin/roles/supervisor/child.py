@@ -38,7 +38,7 @@ class Child:
     is_dismissed = False
     """Whether the role was stopped for good, because the machine needs it no longer or with other options."""
 
-    def __init__(self, role: RoleSpec, http_port: int, on_exit: Callable[["Child"], object]) -> None:
+    def __init__(self, role: RoleSpec, http_port: int, on_exit: Callable[[Child], object]) -> None:
         self.role = role
         self.http_port = http_port
         self.connectionLost = lambda _: on_exit(self)
@@ -70,7 +70,7 @@ class Child:
                 escape_controls(response.body.strip()),
                 LEADER_HEADER in response.headers,
             )
-        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
+        except ConnectError, ConnectionClosed, DeferredTimeoutError:
             health = Health(ready=False, reason="It does not answer.")
             loading_deadline = self.loading_deadline
         if self.process is process:
@@ -84,7 +84,7 @@ class Child:
             response = await http_client.send_request(
                 reactor, (HOST, self.http_port), "GET /metrics", REQUEST_TIMEOUT_SECONDS, bytes_max=MIB
             )
-        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
+        except ConnectError, ConnectionClosed, DeferredTimeoutError:
             return ""
         # A role that is killed while it responds leaves a truncated body.
         is_complete = f"content-length: {len(response.body.encode())}" in response.headers
@@ -101,4 +101,4 @@ def format_role_table(children: Iterable[Child]) -> list[str]:
             rows.append((*first, endpoint, ", ".join(filter(None, (purpose, state)))))
             first, state = ("", "", ""), ""
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  " + "  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    return ["  " + "  ".join(map(str.ljust, row, widths, strict=True)).rstrip() for row in rows]

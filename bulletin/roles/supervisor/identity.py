@@ -85,7 +85,7 @@ def _switch_topology(directory: Path, topology: Topology, cluster: bytes) -> Top
     for path in sorted(directory.glob(f"{TOPOLOGY_FILE}*{RETIRED_SUFFIX}")):
         try:
             earlier = Topology.decode(path.read_bytes())
-        except (OSError, Refusal):
+        except OSError, Refusal:
             shutdown.print_error(f"{path} cannot be read, so it is ignored.")
             continue
         if earlier.cluster == topology.cluster:

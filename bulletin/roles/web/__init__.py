@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 __all__ = ["Options", "makeService"]
 
 
-def makeService(options: Options) -> "Process":
+def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-web``."""
     from bulletin.client.connection import connection_settings  # noqa: PLC0415 - not needed to parse options
     from bulletin.roles.web.origins import OriginCheck, local_hostnames  # noqa: PLC0415 - not needed to parse options

@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 from twisted.internet.defer import Deferred
 
-from bulletin.client.connection import AnyResult, NoAnswer, Refused
+from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
@@ -16,7 +16,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.basics import History, ListChannels
-from bulletin.core.operations.replies import ChannelNames, PublishedPage, SettingsShown
+from bulletin.core.operations.replies import ChannelNames, PublishedPage, Result, SettingsShown
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
@@ -127,7 +127,7 @@ class ListenerEvents:
                     await self._convert(event)
                 if not self._pending:
                     await self._flush()
-        except (Refused, NoAnswer):
+        except Refused, NoAnswer:
             self._has_gap = True  # The feed's next poll retries, or ends the stream if the token is invalid.
         finally:
             self._is_sending = False
@@ -284,6 +284,6 @@ class ListenerEvents:
         query = PageQuery(stream.kind, stream.name, None, since, before, limit)
         return await self._ask(History(_LEVEL, query), PublishedPage)
 
-    async def _ask(self, query: Query, expected: type[AnyResult]) -> AnyResult:
+    async def _ask[AnyResult: Result](self, query: Query, expected: type[AnyResult]) -> AnyResult:
         await self._flush()  # A slow client slows its reads, and a slow read holds back no event.
         return await self._reads.ask(self._stream, query, expected, self._listener.token or None)

@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import NoAnswer, Refused
@@ -16,8 +16,6 @@ READ_ATTEMPTS: Final = 5
 
 PERMISSION_SECONDS: Final = 5.0
 """A download in progress repeats its permission check after this time."""
-
-T = TypeVar("T")
 
 
 class FileAccess:
@@ -71,7 +69,7 @@ class FileAccess:
         if reply.board and self.key.board and reply.board != self.key.board:
             raise Refusal(Code.NO_SUCH_FILE, "arquivo")
 
-    async def _with_retries(self, attempt: Callable[[], Awaitable[T]]) -> T:
+    async def _with_retries[T](self, attempt: Callable[[], Awaitable[T]]) -> T:
         for _ in range(READ_ATTEMPTS - 1):
             try:
                 return await attempt()

@@ -42,4 +42,4 @@ def minify(script: str) -> str:
     literals = [part for part in parts[1::2] if part]
     parts[1::2] = [_PLACEHOLDER if part else " " for part in parts[1::2]]
     code = _NEEDLESS_BLANK.sub("", _NEEDLESS_BREAK.sub("", _LINE_PADDING.sub("\n", "".join(parts))))
-    return "".join(map(str.__add__, code.split(_PLACEHOLDER), [*literals, ""]))
+    return "".join(map(str.__add__, code.split(_PLACEHOLDER), [*literals, ""], strict=True))

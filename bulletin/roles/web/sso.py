@@ -15,7 +15,7 @@ from hashlib import sha256
 from hmac import compare_digest
 from math import inf
 from secrets import token_hex
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote, urlencode
 
 from twisted.logger import Logger
@@ -63,7 +63,6 @@ _FAILURES: Final = (
 )
 """Each step and cause is counted from 0, or Prometheus would miss its first failure."""
 
-T = TypeVar("T")
 
 _log = Logger()
 
@@ -145,7 +144,7 @@ class SingleSignOn:
     async def _has_mail(self) -> bool:
         return (await self._link.ask(ShowAbout(ReadLevel.LOCAL), About)).has_mail
 
-    async def _provider(self) -> tuple[ProviderShown, "Discovery"]:
+    async def _provider(self) -> tuple[ProviderShown, Discovery]:
         provider = await self._link.ask(ShowProvider(ReadLevel.LINEARIZABLE), ProviderShown)
         if not (provider.issuer and split_url(provider.redirect_uri)):
             raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
@@ -155,7 +154,7 @@ class SingleSignOn:
             self._discovered = {provider.issuer: (discovery, self._now() + DISCOVERY_SECONDS)}
         return provider, discovery
 
-    async def _call(self, step: str, function: Callable[[], T]) -> T:
+    async def _call[T](self, step: str, function: Callable[[], T]) -> T:
         if self._calls >= CALLS_MAX:
             raise Refusal(Code.OVERLOADED)
         self._calls += 1
@@ -181,7 +180,7 @@ def _prompt_parameters(issuer: str) -> dict[str, str]:
     return {"prompt": "login", "max_age": "60"}
 
 
-def _discover(issuer: str) -> "Discovery":
+def _discover(issuer: str) -> Discovery:
     from bulletin.roles.oidc.provider_http import discover  # noqa: PLC0415 - loads TLS
 
     return discover(issuer)

@@ -6,8 +6,9 @@ from typing import Any, Final
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
-from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer
+from bulletin.client.connection import BoardConnection, NoAnswer
 from bulletin.client.request_window import RequestWindow
+from bulletin.core.operations.replies import Result
 from bulletin.core.operations.table import Query
 from bulletin.roles.web.streams import EventStream
 
@@ -28,7 +29,7 @@ class StreamReads:
         self._window: Final = RequestWindow(monotonic, float("inf"), READS_MAX, READS_MAX, READS_MAX)
         self._waiting: Final[dict[tuple[Query, str | None], _Waiting]] = {}
 
-    async def ask(
+    async def ask[AnyResult: Result](
         self, stream: EventStream, query: Query, expected: type[AnyResult], token: str | None
     ) -> AnyResult:
         answer: Deferred[AnyResult] = Deferred()
@@ -38,7 +39,9 @@ class StreamReads:
             Deferred.fromCoroutine(self._read(stream.account, query, expected, token))
         return await answer
 
-    async def _read(self, account: str, query: Query, expected: type[AnyResult], token: str | None) -> None:
+    async def _read[AnyResult: Result](
+        self, account: str, query: Query, expected: type[AnyResult], token: str | None
+    ) -> None:
         await self._window.acquire(account)
         # A read that has been sent may be older than what a later stream has heard of.
         waiting = self._waiting.pop((query, token))

@@ -36,6 +36,6 @@ def context_factory(certificate: Path, key: Path) -> Any:
         raise UsageError(write_execute_error_message("--certificate", "bulletin-web")) from None
     except OSError as error:
         raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
-    except (crypto.Error, SSL.Error, ValueError):
+    except crypto.Error, SSL.Error, ValueError:
         raise UsageError(f"{certificate} and {key} are not a certificate and its key in PEM format") from None
     return options

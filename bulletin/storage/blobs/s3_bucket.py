@@ -12,7 +12,7 @@ from email.utils import parsedate_to_datetime
 from hashlib import md5
 from importlib.util import find_spec
 from math import inf
-from typing import Any, Final, Literal, NamedTuple, TypeVar
+from typing import Any, Final, Literal, NamedTuple
 
 from bulletin.core.board.failures import describe_cause
 from bulletin.core.errors import N_
@@ -72,9 +72,6 @@ _HINTS: Final = {
     "RequestTimeTooSkewed": N_("Set this machine's clock."),
 }
 _DEFAULT_HINT: Final = N_("Check that the store is running and reachable, and that --files is correct.")
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 
 _Access = Literal["read", "write", "list", "delete"]
@@ -196,7 +193,7 @@ class Bucket:
         except ValueError as error:
             raise StoreError(f"Cannot use {address}: {error}. Correct --files.") from None
 
-    def patient(self) -> "Bucket":
+    def patient(self) -> Bucket:
         """Return a patient client of the same bucket."""
         return Bucket(self.address, self._environment, self._monotonic, is_patient=True)
 
@@ -205,7 +202,7 @@ class Bucket:
         failed_at, failure = max(self._unresolved.copy().values(), default=(-inf, None))
         return failure if self._monotonic() - failed_at < FAILURE_REPORT_SECONDS else None
 
-    def each(self, request: Callable[[T], R], items: Iterable[T]) -> list[R]:
+    def each[T, R](self, request: Callable[[T], R], items: Iterable[T]) -> list[R]:
         """Make a request for each item, several at a time. Even after a failure, none is left running."""
         futures = [self._pool.submit(request, item) for item in items]
         for future in futures:
@@ -270,7 +267,7 @@ class Bucket:
             found = self._retry(pages.build_full_result).get("CommonPrefixes", ())
             return [each["Prefix"].removeprefix(prefix).rstrip("/") for each in found]
 
-    def _retry(self, request: Callable[..., R], **arguments: Any) -> R:
+    def _retry[R](self, request: Callable[..., R], **arguments: Any) -> R:
         """Make an idempotent request, and retry transient errors with exponential backoff and jitter."""
         deadline = self._monotonic() + self._retry_window
         backoff = self._backoff

@@ -37,7 +37,7 @@ class FailureRecords:
     def command(self) -> CommandFailure | None:
         try:
             return CommandFailure(**json.loads(self._read(COMMAND_FILE)))
-        except (FileNotFoundError, TypeError, ValueError):
+        except FileNotFoundError, TypeError, ValueError:
             return None
 
     def entries(self) -> list[Entry]:
@@ -58,7 +58,7 @@ class FailureRecords:
     def row(self) -> RowUnreadable | None:
         try:
             return RowUnreadable(**json.loads(self._read(ROW_FILE)))
-        except (FileNotFoundError, TypeError, ValueError):
+        except FileNotFoundError, TypeError, ValueError:
             return None
 
     def save_command(self, failure: CommandFailure, entries: Sequence[Entry]) -> None:

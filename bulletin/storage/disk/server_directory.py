@@ -211,7 +211,7 @@ class ServerDirectory:
         try:
             if self.files.identity(self.database) == self._identity:
                 return None
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             pass
         except OSError:
             return None  # the next write will report the problem

@@ -7,11 +7,9 @@ a retry might only appear to succeed.
 from collections.abc import Callable
 from functools import partial
 from queue import Empty, SimpleQueue
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.storage.disk.environment import CallFromThread, StoreEnvironment
-
-T = TypeVar("T")
 
 
 class Worker:
@@ -39,7 +37,7 @@ class Worker:
         self.join: Final = environment.run(name, self)
         """Calling this waits for the thread to exit."""
 
-    def submit(self, job: Callable[[], T], done: Callable[[T], object] = lambda _: None) -> None:
+    def submit[T](self, job: Callable[[], T], done: Callable[[T], object] = lambda _: None) -> None:
         """Queue a job, and call ``done`` with its result in the reactor thread."""
         self._jobs.put(partial(self._run_job, job, done))
 
@@ -69,7 +67,7 @@ class Worker:
         self._has_stopped = True
         clean_up()
 
-    def _run_guarded(self, action: Callable[[], T]) -> T | None:
+    def _run_guarded[T](self, action: Callable[[], T]) -> T | None:
         if self._has_failed:
             return None
         try:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from itertools import islice
 from operator import attrgetter
 from pathlib import Path
-from typing import Any, Concatenate, Final, ParamSpec, Self, TypeVar
+from typing import Any, Concatenate, Final, Self
 
 import apsw
 
@@ -35,8 +35,6 @@ BATCH_POSTS_MAX: Final = 1000
 With batches of this size, indexing a post costs half as much as with batches of 50.
 """
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
 _POSTS_PER_STATEMENT: Final = 8000  # SQLite allows 32,766 parameters.
@@ -295,7 +293,7 @@ class SearchIndex:
         with _translate_errors():
             yield from self._roots.open_roots(self._connection, after, before, resolved)
 
-    def query(
+    def query[**P, T](
         self, run: Callable[Concatenate[apsw.Connection, P], T], /, *args: P.args, **kwargs: P.kwargs
     ) -> T:
         """Run a query of `recipient_index` or `thread_index`.

@@ -36,5 +36,5 @@ def _open_history(directory: Path) -> Iterator[History]:
 def _read_history(data: OfflineData) -> History:
     try:
         return read_server_history(data.connection, data.entries)
-    except (CommandFailed, RowUnreadable):  # The copy reports the bug. The tables alone still reveal a fork.
+    except CommandFailed, RowUnreadable:  # The copy reports the bug. The tables alone still reveal a fork.
         return read_server_history(data.connection)

@@ -3,14 +3,11 @@
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import TypeVar
 
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline.offline_reader import read_board_id, read_format, read_origin, read_voter_count
-
-T = TypeVar("T")
 
 
 def find_board_id(servers: Iterable[Path]) -> bytes | None:
@@ -33,7 +30,7 @@ def find_format(servers: Iterable[Path]) -> int | None:
     return _read_first(servers, read_format)
 
 
-def _read_first(servers: Iterable[Path], read: Callable[[Path], T]) -> T | None:
+def _read_first[T](servers: Iterable[Path], read: Callable[[Path], T]) -> T | None:
     for server in servers:
         # An empty server has none, and a damaged one reports that when it starts.
         with (

@@ -61,7 +61,7 @@ def scan_posts(tables: apsw.Connection, selection: ByAuthors, query: SearchQuery
     return ScanPage(page.posts, page.more, scanned=last or 0)
 
 
-def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator[Post, None, None]:
+def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator[Post]:
     """Yield the selected posts, stream by stream, newest first."""
     for number, purged, skipped in selection.streams:
         if (stream := read_stream(tables, number)) is None:

@@ -78,7 +78,7 @@ def _last_post(tables: apsw.Connection, head: StreamHead) -> Post | None:
     body = tables.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
     try:
         return decode_post(head.kind, head.name, key, body)
-    except (RowDamaged, RowUnreadable):
+    except RowDamaged, RowUnreadable:
         return None
 
 
@@ -96,7 +96,7 @@ def load_state_machine(
     stored = read_board(connection, document, read_applied_state(connection), window, without)
     try:
         return StateMachine(stored, window)
-    except (RowDamaged, RowUnreadable, apsw.Error, OSError, MemoryError):
+    except RowDamaged, RowUnreadable, apsw.Error, OSError, MemoryError:
         raise
     except Exception as error:
         # The loader's loops don't track their row, because that would slow every start.

@@ -266,7 +266,7 @@ class SnapshotReceiver:
                     return 0
                 is_forked = own is not None and compare(own, read_server_history(snapshot)) is Relation.FORKED
                 return FORKED_SNAPSHOT if is_forked else None
-        except (apsw.Error, RowDamaged, RowUnreadable):
+        except apsw.Error, RowDamaged, RowUnreadable:
             return 0
 
     def _write(self, data: bytes, offset: int) -> None:

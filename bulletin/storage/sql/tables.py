@@ -34,7 +34,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby, starmap
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import apsw
 import attrs
@@ -95,8 +95,6 @@ from bulletin.core.store.records import (
 )
 from bulletin.core.store.settings_scan import decode_settings, verify_settings
 from bulletin.storage.sql.bulk_insert import insert_rows
-
-T = TypeVar("T")
 
 SCHEMA: Final = (
     "CREATE TABLE meta (key TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID",
@@ -441,7 +439,7 @@ def read_streams(connection: apsw.Connection) -> Iterator[StreamHead]:
         raise RowDamaged("invalid rows in table streams")
 
 
-def read_setting(connection: apsw.Connection, setting: Readable[T], subject: str = "") -> T | None:
+def read_setting[T](connection: apsw.Connection, setting: Readable[T], subject: str = "") -> T | None:
     """Return the value of a setting without a key.
 
     :raises RowDamaged: the row is damaged.

@@ -6,7 +6,7 @@ timed out counts if it is in the log. A page's polls and resolutions are added f
 """
 
 from collections.abc import Iterable, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -59,7 +59,7 @@ from tests.equipment.linearizability.thread_model import Marks, Place
 
 BOARD: Final = "board"
 
-Attempt: TypeAlias = tuple[int, WriteOutcome, AuthMethod]
+type Attempt = tuple[int, WriteOutcome, AuthMethod]
 """The position of a command in the log, its outcome in the model, and how it was authenticated."""
 
 

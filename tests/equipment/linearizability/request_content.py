@@ -1,7 +1,7 @@
 """States which command each request becomes, so that the calls of clients can be found in the log."""
 
 from time import gmtime, strftime
-from typing import Any, TypeAlias
+from typing import Any
 
 import attrs
 
@@ -47,7 +47,7 @@ from bulletin.core.operations.webhooks import CreateWebhook, PublishByWebhook, R
 from tests.equipment.linearizability.account_model import OWN_SETTINGS, USER_SETTINGS
 from tests.equipment.linearizability.command_kinds import CommandKind
 
-RequestContent: TypeAlias = tuple[int, str, str, str, Any]
+type RequestContent = tuple[int, str, str, str, Any]
 """The client-supplied part of a command: kind, user, target, text and payload."""
 
 

@@ -1,12 +1,8 @@
 """The model's own rules for recognising a retry, written from the protocol documentation."""
 
-from typing import Generic, TypeVar
-
 import attrs
 
 from bulletin.core.board.commands import AuthMethod, Command, Findings, OperationId
-
-Outcome = TypeVar("Outcome")
 
 
 def findings_of(command: Command) -> Findings:
@@ -14,7 +10,7 @@ def findings_of(command: Command) -> Findings:
 
 
 @attrs.frozen
-class FirstAttempt(Generic[Outcome]):
+class FirstAttempt[Outcome]:
     """A request whose id is remembered.
 
     :param token: the id of the token or webhook key that authenticated it, or empty.
@@ -27,7 +23,7 @@ class FirstAttempt(Generic[Outcome]):
 
 
 @attrs.define(eq=False)
-class RetryModel(Generic[Outcome]):
+class RetryModel[Outcome]:
     """Remembers every id, separately for each user, each webhook and each unauthenticated name."""
 
     _attempts: dict[tuple[OperationId, object], FirstAttempt[Outcome]] = attrs.Factory(dict)

@@ -5,7 +5,7 @@ Lowe (2017), it memoizes the pairs of call set and state that lead nowhere.
 """
 
 from collections.abc import Callable, Hashable, Sequence
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 
 class Interval(Protocol):
@@ -20,11 +20,7 @@ class Interval(Protocol):
         """When the reply arrived, or infinity if none did."""
 
 
-C = TypeVar("C", bound=Interval)
-S = TypeVar("S", bound=Hashable)
-
-
-def is_linearizable(
+def is_linearizable[C: Interval, S: Hashable](
     calls: Sequence[C],
     initial: S,
     step: Callable[[S, C], S | None],

@@ -7,7 +7,7 @@ have finished, says which posts exist. A post that never returned counts if it i
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 import attrs
 
@@ -95,9 +95,6 @@ class _HasStream(Protocol):
     def stream(self) -> str: ...
 
 
-T = TypeVar("T", bound=_HasStream)
-
-
 def check_streams(
     posts: Iterable[PostCall],
     reads: Iterable[StreamRead],
@@ -125,7 +122,7 @@ def check_streams(
     return worst_first(anomalies)
 
 
-def _by_stream(items: Iterable[T]) -> defaultdict[str, list[T]]:
+def _by_stream[T: _HasStream](items: Iterable[T]) -> defaultdict[str, list[T]]:
     grouped: defaultdict[str, list[T]] = defaultdict(list)
     for item in items:
         grouped[item.stream].append(item)

@@ -4,14 +4,13 @@ It has no bound on a user's threads, and lists every voter.
 """
 
 from collections.abc import Iterable
-from typing import TypeAlias
 
 import attrs
 
 from bulletin.core.board.model import Poll
 from bulletin.core.errors import Code
 
-Place: TypeAlias = tuple[str, int]
+type Place = tuple[str, int]
 """A channel, and the ``seq`` of one of its posts."""
 
 

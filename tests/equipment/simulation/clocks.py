@@ -89,7 +89,7 @@ class ClockServer:
 
     honest = True
 
-    def __init__(self, cluster: "ClockCluster", number: int, machine: MachineClocks, link: Link) -> None:
+    def __init__(self, cluster: ClockCluster, number: int, machine: MachineClocks, link: Link) -> None:
         self.cluster = cluster
         self.name = f"s{number}"
         self.member = bytes([number]) * 16

@@ -109,13 +109,13 @@ class SimulatedFiles:
                 content[start : start + _SECTOR_BYTES] = data[: max(0, len(content) - start)]
             self.is_corrupt = True
 
-    def after_power_loss(self) -> "SimulatedFiles":
+    def after_power_loss(self) -> SimulatedFiles:
         """Return a copy with only the synced data, which is the least that survives a power loss."""
         survivor = SimulatedFiles(self.later, self.file_bytes)
         survivor._files = {number: bytearray(content) for number, content in self._synced.items()}
         return survivor
 
-    def copy_from(self, other: "SimulatedFiles") -> None:
+    def copy_from(self, other: SimulatedFiles) -> None:
         """Replace the files with a fully synced copy of another disk's files."""
         self._files, self._synced = (
             {number: bytearray(content) for number, content in other._files.items()} for _ in range(2)

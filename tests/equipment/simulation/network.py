@@ -6,17 +6,15 @@ A *link* is a ``(sender, recipient)`` pair of process names.
 from collections.abc import Callable
 from functools import partial
 from random import Random
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import attrs
 
 from tests.equipment.simulation.time import SimulatedTime
 
-Name = TypeVar("Name")
-
 
 @attrs.frozen
-class Packet(Generic[Name]):
+class Packet[Name]:
     """A message in flight between two named processes."""
 
     sender: Name
@@ -25,9 +23,6 @@ class Packet(Generic[Name]):
     @property
     def link(self) -> tuple[Name, Name]:
         return self.sender, self.recipient
-
-
-PacketT = TypeVar("PacketT", bound=Packet[Any])
 
 
 @attrs.define
@@ -50,7 +45,7 @@ class NetworkQuality:
     straggling_delay_max: float = 1.0
 
 
-class Network(Generic[Name, PacketT]):
+class Network[Name, PacketT: Packet[Any]]:
     """Delivers packets after a random delay, or drops them. Packets may be reordered.
 
     :param time: the simulated time of the run.

@@ -2,22 +2,22 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable
-from typing import Any, ClassVar, Generic, Protocol
+from typing import Any, ClassVar, Protocol
 
 import attrs
 
 from tests.equipment.simulation.fault_scheduler import FaultScheduler, FaultTarget
-from tests.equipment.simulation.network import Name, Network
+from tests.equipment.simulation.network import Network
 
 
-class NetworkFaultTarget(FaultTarget, Protocol[Name]):
+class NetworkFaultTarget[Name](FaultTarget, Protocol):
     """A simulated cluster that has a network."""
 
     @property
     def network(self) -> Network[Name, Any]: ...
 
 
-class NetworkFaults(FaultScheduler, ABC, Generic[Name]):
+class NetworkFaults[Name](FaultScheduler, ABC):
     """Injects network faults into a simulated cluster. Each kind of simulation extends this class."""
 
     slow_delays: ClassVar[tuple[float, ...]]
@@ -77,6 +77,6 @@ class NetworkFaults(FaultScheduler, ABC, Generic[Name]):
         self._degrade(delay_min=0.0, delay_max=self._rng.choice(self.slow_delays))
 
 
-def both_ways(some: Collection[Name], others: Collection[Name]) -> list[tuple[Name, Name]]:
+def both_ways[Name](some: Collection[Name], others: Collection[Name]) -> list[tuple[Name, Name]]:
     """Return all links between two groups, in both directions."""
     return [link for one in some for other in others for link in ((one, other), (other, one))]

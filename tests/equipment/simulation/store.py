@@ -70,7 +70,7 @@ class SimulatedDisk:
     def sync(self) -> None:
         self.synced = self.database.serialize("main")
 
-    def copy(self) -> "SimulatedDisk":
+    def copy(self) -> SimulatedDisk:
         """Return a copy of the disk in its current state."""
         other = SimulatedDisk(self.member, self.window)
         other.synced = self.database.serialize("main")

@@ -92,7 +92,7 @@ class ExternalLog(Protocol):
         """The value of the servers' ``--log``."""
 
     @property
-    def members(self) -> "Sequence[RoleProcess]":
+    def members(self) -> Sequence[RoleProcess]:
         """The service's processes."""
 
 

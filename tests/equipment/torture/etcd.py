@@ -66,7 +66,7 @@ class EtcdMember(RoleProcess):
         try:
             connection.request("POST", "/v3/maintenance/status", "{}")
             status = json.loads(connection.getresponse().read())
-        except (OSError, http.client.HTTPException, ValueError):
+        except OSError, http.client.HTTPException, ValueError:
             return False
         finally:
             connection.close()

@@ -77,7 +77,7 @@ def targets(board: ProcessCluster) -> list[Target]:
     ]
 
 
-def start(target: Target, seed: int) -> "subprocess.Popen[bytes]":
+def start(target: Target, seed: int) -> subprocess.Popen[bytes]:
     """Start a flood process, which runs until it is killed or this process exits."""
     argv = [target.what, target.endpoint, str(seed)]
     return subprocess.Popen([sys.executable, "-m", __name__, *argv], stdin=subprocess.PIPE)

@@ -35,7 +35,7 @@ class SlowRoute:
     device: str
     table: int
     links: list[tuple[str, str]]
-    process: "subprocess.Popen[bytes]"
+    process: subprocess.Popen[bytes]
 
 
 class CutCounts:
@@ -98,7 +98,7 @@ class NamespaceNetwork:
         """Return the prefix that runs a command in the role's namespace."""
         return ("nsenter", f"--net=/proc/{self._host(role).pid}/ns/net", "--")
 
-    def _host(self, role: str) -> "subprocess.Popen[bytes]":
+    def _host(self, role: str) -> subprocess.Popen[bytes]:
         holder = self._holders.get(role)
         if holder is not None:
             return holder

@@ -15,8 +15,8 @@ RECONNECT_MILLISECONDS = 50, 200
 
 
 def reconnecting_socket(
-    context: "zmq.Context[zmq.Socket[bytes]]", kind: int, endpoint: str, **options: int
-) -> "zmq.Socket[bytes]":
+    context: zmq.Context[zmq.Socket[bytes]], kind: int, endpoint: str, **options: int
+) -> zmq.Socket[bytes]:
     """Return a socket that keeps reconnecting, and that drops unsent messages when it is closed.
 
     :param options: libzmq socket options by their lowercase names. They are set before connecting, since most
@@ -40,14 +40,14 @@ class RawClient:
     """
 
     def __init__(
-        self, context: "zmq.Context[zmq.Socket[bytes]]", endpoint: str, resend_after: float | None
+        self, context: zmq.Context[zmq.Socket[bytes]], endpoint: str, resend_after: float | None
     ) -> None:
         self.context = context
         self.endpoint = endpoint
         self.resend_after = resend_after
         self.socket = self._connect()
 
-    def _connect(self) -> "zmq.Socket[bytes]":
+    def _connect(self) -> zmq.Socket[bytes]:
         return reconnecting_socket(self.context, zmq.DEALER, self.endpoint)
 
     def call(self, operation: str, fields: Reply, timeout: float) -> Reply | None:

@@ -104,7 +104,7 @@ def relay(descriptor: int, quality: Quality) -> None:
             os.write(descriptor, packet)
 
 
-def start(device: str, quality: Quality) -> "subprocess.Popen[bytes]":
+def start(device: str, quality: Quality) -> subprocess.Popen[bytes]:
     """Start the process for a slow link. It exits with this process."""
     argv = [str(value) for value in attrs.astuple(quality)]
     return subprocess.Popen([sys.executable, "-m", __name__, device, *argv], stdin=subprocess.PIPE)

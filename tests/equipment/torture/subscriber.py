@@ -39,7 +39,7 @@ class Subscriber(threading.Thread):
     def __init__(
         self,
         record: Recording,
-        context: "zmq.Context[zmq.Socket[bytes]]",
+        context: zmq.Context[zmq.Socket[bytes]],
         endpoints: tuple[str, str],
         name: str,
         streams: tuple[Stream, ...],

@@ -2,18 +2,16 @@
 
 import time
 from collections.abc import Callable
-from typing import Final, TypeVar
+from typing import Final
 
 POLL_SECONDS: Final = 0.05
-
-Value = TypeVar("Value")
 
 
 class WaitTimeoutError(AssertionError):
     """A condition did not become true in time."""
 
 
-def until(
+def until[Value](
     condition: Callable[[], Value],
     what: Callable[[], str] | str,
     timeout: float = 60.0,

@@ -184,7 +184,7 @@ class Workload:
         self._join(self.subscribers)
         return complete
 
-    def _join(self, threads: "list[WorkloadClient] | list[Subscriber]") -> None:
+    def _join(self, threads: list[WorkloadClient] | list[Subscriber]) -> None:
         for thread in threads:
             thread.join(JOIN_TIMEOUT_SECONDS)
             if thread.is_alive():

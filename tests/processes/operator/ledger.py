@@ -34,7 +34,7 @@ class Board:
     born: float
     inherited: dict[str, int]
     ended: float = math.inf
-    heir: "Board | None" = None
+    heir: Board | None = None
     history: dict[str, int] = attrs.Factory(dict)
 
     def __str__(self):

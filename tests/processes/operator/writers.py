@@ -74,7 +74,7 @@ class PageWriter(Writer):
                 seq = self._host.get("/api/publish", {"user": USER, "channel": CHANNEL, "message": text})[
                     "seq"
                 ]
-            except (OSError, HTTPException):
+            except OSError, HTTPException:
                 seq = None
         return seq, board if board is self._host.board else None
 

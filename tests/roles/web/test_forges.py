@@ -215,7 +215,9 @@ class ForgeTests(WebTestCase):
         for number in range(300):
             titles = ["".join(random.choices(parts, k=random.randint(1, 5))) + "." for _ in range(2)]
             if number % 2:
-                delivery = github("push", **pushed([*map(commit, (number, 999), titles)], compare=HUB))
+                delivery = github(
+                    "push", **pushed([*map(commit, (number, 999), titles, strict=True)], compare=HUB)
+                )
                 meant = f"[acme/shop] ana pushed 2 commits to main{number:07}{titles[0]}0000999{titles[1]}"
             else:
                 issue, comment = TOPIC | {"title": titles[0]}, {"body": f"{number} {titles[1]}"}

@@ -89,7 +89,7 @@ class SimulatedDisk:
         self._synced_names = image._synced_names
         self._pending_names.clear()
 
-    def image(self, keep: SurvivalPolicy | None = None, random: Random | None = None) -> "SimulatedDisk":
+    def image(self, keep: SurvivalPolicy | None = None, random: Random | None = None) -> SimulatedDisk:
         """Return a new disk in the state that a power loss would leave this one in.
 
         :param keep: selects the unsynced operations that survive. By default, a random subset does.

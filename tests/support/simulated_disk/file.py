@@ -28,7 +28,7 @@ class File:
         apply(self.synced, self.pending)
         self.pending.clear()
 
-    def after_power_loss(self, keep: SurvivalPolicy) -> "File":
+    def after_power_loss(self, keep: SurvivalPolicy) -> File:
         """Return a copy of the file as a power loss would leave it."""
         content = bytearray(self.synced)
         if self.pending:

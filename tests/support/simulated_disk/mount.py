@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 class OpenedFile:
     """Implements :class:`bulletin.storage.disk.filesystem.OpenFile` on a simulated disk."""
 
-    def __init__(self, mount: "Mount", path: str, file: File, *, synced: bool = False) -> None:
+    def __init__(self, mount: Mount, path: str, file: File, *, synced: bool = False) -> None:
         """Open a simulated file.
 
         :param synced: whether every write is synced, as with ``O_DSYNC``.
@@ -64,7 +64,7 @@ class OpenedFile:
 class Mount:
     """Implements :class:`bulletin.storage.disk.filesystem.Files` for one process on a simulated disk."""
 
-    def __init__(self, disk: "SimulatedDisk", number: int) -> None:
+    def __init__(self, disk: SimulatedDisk, number: int) -> None:
         """Create the view for a new process.
 
         :param number: the process's ordinal number on this disk, starting at 1.
@@ -146,7 +146,7 @@ class Mount:
         else:
             file.sync()
 
-    def lock(self, directory: Path) -> "Lock":
+    def lock(self, directory: Path) -> Lock:
         return DiskLock(self, directory)
 
     def _find(self, path: str) -> File:

@@ -20,7 +20,7 @@ _NEW_JOURNAL: Final = apsw.SQLITE_OPEN_MAIN_JOURNAL | apsw.SQLITE_OPEN_SUPER_JOU
 
 
 @contextlib.contextmanager
-def _as_sqlite_error(mount: "Mount", code: int) -> Iterator[None]:
+def _as_sqlite_error(mount: Mount, code: int) -> Iterator[None]:
     """Convert an ``OSError`` into the error that SQLite's Unix VFS would report.
 
     :param code: the operation's extended result code. Only a write can report a full disk.
@@ -39,9 +39,7 @@ def _as_sqlite_error(mount: "Mount", code: int) -> Iterator[None]:
 class _FileIO:
     """Implements the I/O methods that SQLite needs from every open file."""
 
-    def __init__(
-        self, mount: "Mount", path: str, opened: "OpenedFile", *, syncs_directory: bool = False
-    ) -> None:
+    def __init__(self, mount: Mount, path: str, opened: OpenedFile, *, syncs_directory: bool = False) -> None:
         """Wrap an open simulated file.
 
         :param syncs_directory: whether the first sync also makes the file's directory entry durable.
@@ -105,7 +103,7 @@ class JournalFile(_FileIO):
 class DatabaseFile(_FileIO, apsw.VFSFile):
     """Keeps a database's content on the simulated disk, and its locks and WAL index on a real, empty file."""
 
-    def __init__(self, mount: "Mount", path: str, opened: "OpenedFile") -> None:
+    def __init__(self, mount: Mount, path: str, opened: OpenedFile) -> None:
         _FileIO.__init__(self, mount, path, opened)
         flags = apsw.SQLITE_OPEN_READWRITE | apsw.SQLITE_OPEN_MAIN_DB
         apsw.VFSFile.__init__(self, "unix-excl", mount.disk.placeholder(mount.number, path), [flags, 0])
@@ -116,13 +114,13 @@ class DiskVFS(apsw.VFS):
 
     _numbers: ClassVar[Iterator[int]] = itertools.count(1)
 
-    def __init__(self, mount: "Mount") -> None:
+    def __init__(self, mount: Mount) -> None:
         self._weak_mount: Final = weakref.ref(mount)
         self.name: Final = f"simulated-disk-{next(self._numbers)}"
         super().__init__(self.name, base="unix")
 
     @property
-    def _mount(self) -> "Mount":
+    def _mount(self) -> Mount:
         mount = self._weak_mount()
         assert mount is not None, "a mount must outlive its open files"
         return mount
@@ -134,7 +132,7 @@ class DiskVFS(apsw.VFS):
         """Return the name unchanged, because simulated paths are already absolute."""
         return name
 
-    def xOpen(self, name: "str | apsw.URIFilename | None", flags: list[int]) -> "JournalFile | DatabaseFile":  # type: ignore[override]  # any object with the methods will do
+    def xOpen(self, name: str | apsw.URIFilename | None, flags: list[int]) -> JournalFile | DatabaseFile:  # type: ignore[override]  # any object with the methods will do
         mount, open_flags = self._mount, flags[0]
         flags[1] = open_flags
         if name is None:

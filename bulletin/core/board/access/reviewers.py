@@ -5,7 +5,7 @@ They are never bots, or guests whose access has ended.
 
 from collections import Counter
 from collections.abc import Iterable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.core.board.access.contact import moderators_get_reports
 from bulletin.core.board.board_settings import BoardSettings
@@ -13,8 +13,6 @@ from bulletin.core.board.settings import ADMINISTRATOR, ASKER, MODERATOR, OWNER
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.subjects.reports import Accused, KeptReport, OpenReport
 from bulletin.core.board.text.validation import ANONYMOUS_NAME
-
-AnyReport = TypeVar("AnyReport", bound=OpenReport | KeptReport)
 
 OVERDUE_DAYS: Final = 7
 
@@ -49,7 +47,9 @@ class Reviewers:
         accounts = accused.names
         return staff if staff.isdisjoint(accounts) else staff.difference(accounts)
 
-    def visible_to(self, user: str, reports: Iterable[AnyReport]) -> list[AnyReport]:
+    def visible_to[AnyReport: OpenReport | KeptReport](
+        self, user: str, reports: Iterable[AnyReport]
+    ) -> list[AnyReport]:
         """Return those of the reports that an authenticated user reviews."""
         return [report for report in reports if user in self.of(report.queue, report.accused)]
 

@@ -17,7 +17,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from heapq import merge
 from itertools import islice
 from operator import attrgetter
-from typing import Final, TypeVar
+from typing import Final
 
 import attrs
 
@@ -29,8 +29,6 @@ from bulletin.core.board.reading.seq_ranges import Ranges
 from bulletin.core.board.reading.staff_history import StaffHistory
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.value_class import value
-
-T = TypeVar("T")
 
 QUOTES_MAX: Final = 100
 QUOTE_CHARACTERS_MAX: Final = 500
@@ -348,7 +346,7 @@ def post_bytes(post: Post) -> int:
     return size
 
 
-def take_within_size(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:
+def take_within_size[T](items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:
     """Return the leading items that fit into ``bytes_max`` (at least one), and whether any were left out."""
     kept: list[T] = []
     total = 0

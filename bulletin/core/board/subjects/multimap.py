@@ -1,13 +1,10 @@
 """The reverse index that several subjects use."""
 
 from collections.abc import KeysView
-from typing import Final, Generic, TypeVar
-
-Key = TypeVar("Key")
-Item = TypeVar("Item")
+from typing import Final
 
 
-class Multimap(Generic[Key, Item]):
+class Multimap[Key, Item]:
     """Maps a key to items. An item stays until it is removed as often as it was added. Results are live views."""
 
     def __init__(self) -> None:

@@ -45,7 +45,7 @@ class Accused(NamedTuple):
         return "\n".join(self.names)
 
     @classmethod
-    def decode(cls, stored: str) -> "Accused":
+    def decode(cls, stored: str) -> Accused:
         match stored.split("\n"):
             case [account]:
                 return cls(account)

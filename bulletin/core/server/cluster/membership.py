@@ -77,7 +77,7 @@ class MembershipManager:
     """Updates the membership while this server leads, and answers administrators' requests about it."""
 
     def __init__(
-        self, log: Log, board: StateMachine, member: bytes, peers: Peers, rng: "Random", *, is_recovered: bool
+        self, log: Log, board: StateMachine, member: bytes, peers: Peers, rng: Random, *, is_recovered: bool
     ) -> None:
         self._is_recovered: Final = is_recovered
         self._log: Final = log

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
@@ -20,8 +20,7 @@ from bulletin.core.server.request_steps import Request
 TableQuery = PageQuery | SearchQuery
 """A query that cannot be answered from memory and must be run against the database."""
 
-Q = TypeVar("Q", bound=Query)
-Resolver = Callable[[StateMachine, Request, Q], TableQuery | Result]
+type Resolver[Q: Query] = Callable[[StateMachine, Request, Q], TableQuery | Result]
 ReplyBuilder = Callable[[StateMachine, Request, Any], Result | Refusal]
 
 
@@ -45,7 +44,7 @@ _RESOLVERS: Final[dict[type[Query], tuple[Askers, Resolver[Any]]]] = {}
 REPLY_BUILDERS: Final[dict[type[HistoryPage], ReplyBuilder]] = {}
 
 
-def resolves(query: type[Q], askers: Askers) -> Callable[[Resolver[Q]], Resolver[Any]]:
+def resolves[Q: Query](query: type[Q], askers: Askers) -> Callable[[Resolver[Q]], Resolver[Any]]:
     """Return a decorator for the function that answers a query from memory, or returns its `TableQuery`."""
 
     def add(resolver: Resolver[Q]) -> Resolver[Q]:

@@ -8,7 +8,7 @@ Time is counted in ticks, so a process that was suspended doesn't mistake that f
 
 from collections import deque
 from collections.abc import Iterator
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.operations.feed import ListChanges
@@ -27,8 +27,6 @@ LANE_READS_MIN: Final = 2
 BATCHES_PER_WINDOW: Final = 8
 """A thread may always have this fraction of the reads that it serves in half a second. Batches make cheap reads cheaper."""
 
-T = TypeVar("T")
-
 
 def _client_of(request: Request) -> str:
     """Return the authenticated user, or else the session in the request's id.
@@ -40,7 +38,7 @@ def _client_of(request: Request) -> str:
     return (request.incoming.header.id or "").rpartition(":")[0]
 
 
-class ReadQueue(Generic[T]):
+class ReadQueue[T]:
     """A fair queue of reads that knows how many it can serve soon."""
 
     def __init__(self) -> None:
@@ -84,7 +82,7 @@ class ReadQueue(Generic[T]):
         return excess
 
 
-class WorkerSlots(Generic[T]):
+class WorkerSlots[T]:
     """Hands reads to a worker thread, just enough of them to keep it busy.
 
     The thread runs its jobs in order, and can't drop any. So reads wait in :attr:`queue` for as long as possible.

@@ -19,7 +19,7 @@ what it can't serve soon (:mod:`bulletin.core.server.reading.read_queue`).
 """
 
 from functools import partial
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -98,7 +98,6 @@ _QUERIES_WITH_SUMMARIES: Final = (
     ShowThread,
 )
 
-Page = TypeVar("Page", bound=HistoryPage)
 
 READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
@@ -289,7 +288,7 @@ class Reads:
             return thread_list(self._board, reading.query, page, self._decorate(page, reading))
         return self._decorate(self._readable(page, reading), reading)
 
-    def _readable(self, page: Page, reading: PendingRead) -> Page:
+    def _readable[Page: HistoryPage](self, page: Page, reading: PendingRead) -> Page:
         """Drop the posts that the user may not read, in case a resolver has selected them."""
         if reading.trusted or not isinstance(reading.table_query, SearchQuery):
             return page

@@ -131,7 +131,7 @@ class _FilterParser:
             self._contents.add(_CONTENTS[word])
         return word in _CONTENTS
 
-    def _places(self, term: re.Match[str]) -> "_Authors | _Channels":
+    def _places(self, term: re.Match[str]) -> _Authors | _Channels:
         has_at_sign = term[0].removeprefix(term["keyword"]).lstrip().startswith("@")
         is_channel = not has_at_sign or self._channels.is_readable(term["word"] or "")
         return self._channels if is_channel else self._partners

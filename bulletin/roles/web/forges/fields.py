@@ -14,7 +14,7 @@ class Fields:
     def __init__(self, value: object) -> None:
         self.value = value
 
-    def __getitem__(self, path: str) -> "Fields":
+    def __getitem__(self, path: str) -> Fields:
         value = self.value
         for name in path.split("."):
             value = value.get(name) if isinstance(value, dict) else None
@@ -33,6 +33,6 @@ class Fields:
         value = self[path].value
         return max(0, value) if type(value) is int else 0
 
-    def each(self, path: str) -> list["Fields"]:
+    def each(self, path: str) -> list[Fields]:
         value = self[path].value
         return [Fields(item) for item in value if isinstance(item, dict)] if isinstance(value, list) else []

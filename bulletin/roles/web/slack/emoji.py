@@ -11,7 +11,7 @@ def emoji(name: str) -> str:
         return short_codes()[name]
     try:
         character = unicodedata.lookup(name.replace("_", " "))
-    except (KeyError, UnicodeEncodeError):
+    except KeyError, UnicodeEncodeError:
         return f":{name}:"
     # Unicode also names letters and punctuation. Only wide symbols are emoji.
     is_emoji = (

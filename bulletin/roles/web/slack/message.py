@@ -311,5 +311,5 @@ def _code_points(numbers: str) -> str:
     """Convert hexadecimal code points such as ``1f1e7-1f1f7`` to text. Return an empty string if invalid."""
     try:
         return "".join(chr(int(number, 16)) for number in numbers.split("-"))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return ""

@@ -322,5 +322,7 @@ class SlackTests(ImportCase):
             "ela:\n&gt;&gt;&gt; um\ndois": "ela:\n> um\n> dois",
         }
         bold = rich_text({"type": "link", "url": "http://a.py", "text": "a.py", "style": {"bold": True}})
-        self.imports(self.zip(workspace(*map(said, range(9), shown), said(9, "", blocks=bold))))
+        self.imports(
+            self.zip(workspace(*map(said, range(len(shown)), shown, strict=True), said(9, "", blocks=bold)))
+        )
         self.assertEqual(self.texts(channel="turma"), [*shown.values(), "*a.py*"])

@@ -173,7 +173,7 @@ class ClientCluster(FaultTarget, Protocol):
 
     servers: Sequence[Any]
     brokers: Sequence[Machine]
-    clients: "Sequence[SimulatedClient]"
+    clients: Sequence[SimulatedClient]
     is_load_running: bool
     """Whether clients keep making new requests."""
     calls: list[Call]

@@ -124,7 +124,7 @@ class BoardOptions:
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
-    def draw(cls, seed: int) -> "BoardOptions":
+    def draw(cls, seed: int) -> BoardOptions:
         """Derive random options from a seed."""
         rng = Random(seed)
         share = rng.choice((0.1, 0.3, 0.6))

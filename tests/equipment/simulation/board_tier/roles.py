@@ -43,9 +43,9 @@ class RoleCluster(FaultTarget, Protocol):
     """The interface through which a simulated server, broker or reference uses the simulated cluster."""
 
     machines: list[Machine]
-    servers: "list[SimulatedServer]"
-    brokers: "list[SimulatedBroker]"
-    reference: "SimulatedReference"
+    servers: list[SimulatedServer]
+    brokers: list[SimulatedBroker]
+    reference: SimulatedReference
     clients: list[SimulatedClient]
     read_at: dict[bytes, int]
     reply_indexes: dict[bytes, int]
@@ -59,7 +59,7 @@ class RoleCluster(FaultTarget, Protocol):
 
     def on_applied(self, entry: Entry) -> None: ...
 
-    def on_turn(self, server: "SimulatedServer") -> None: ...
+    def on_turn(self, server: SimulatedServer) -> None: ...
 
     def on_blobs_removed(self) -> None: ...
 
@@ -202,7 +202,7 @@ class SimulatedServer(ServerMachine):
     def log_files(self) -> SimulatedFiles:
         return self.disk.files
 
-    def link_changed(self, peer: "SimulatedServer", is_up: bool) -> None:
+    def link_changed(self, peer: SimulatedServer, is_up: bool) -> None:
         self.core.link_changed(peer.disk.member, is_up)
 
     def _tick(self) -> None:

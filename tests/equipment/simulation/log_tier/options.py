@@ -69,7 +69,7 @@ class LogOptions:
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
-    def draw(cls, seed: int) -> "LogOptions":
+    def draw(cls, seed: int) -> LogOptions:
         """Derive random options from a seed."""
         rng = Random(seed)
         share = rng.choice((0.1, 0.3, 0.6))

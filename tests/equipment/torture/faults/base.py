@@ -56,7 +56,7 @@ class FaultContext:
     violations: list[str] = attrs.Factory(list)
     late: list[LateCall] = attrs.Factory(list)
     held: set[str] = attrs.Factory(set)
-    allowed_exits: dict[str, "re.Pattern[str]"] = attrs.Factory(dict)
+    allowed_exits: dict[str, re.Pattern[str]] = attrs.Factory(dict)
 
     def control_file(self, server: RoleProcess) -> Path:
         """Return the file that selects the fault mode of a server's disk."""
