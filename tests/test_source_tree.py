@@ -30,8 +30,6 @@ ALLOWED_UNIMPORTED = {
     "tests.equipment.linearizability.log_order",
 }
 FORBIDDEN_NAMES = {"utils", "util", "helpers", "common", "misc"}
-POSSESSIVE_GROUP_END = r"\)(?:[*+?]|\{+[\d,]+\}+)\+"
-PATTERN_TOKEN = re.compile(rf"\\.|\[\^?.[^]]*\]|\(\?>|{POSSESSIVE_GROUP_END}|[()]")
 
 
 def imported_test_modules(source):
@@ -42,19 +40,6 @@ def imported_test_modules(source):
         elif isinstance(node, ast.ImportFrom):
             names += node.module, *(f"{node.module}.{alias.name}" for alias in node.names)
     return [name for name in names if re.fullmatch(r"tests(\.\w+)*\.test_\w+", name)]
-
-
-def has_plain_possessive_group(line):
-    """Return whether a line of source repeats a group possessively, and that group is not atomic."""
-    opened = []
-    for token in PATTERN_TOKEN.findall(line):
-        if token.startswith("("):
-            opened.append(token)
-        elif token.startswith(")"):
-            opening = opened.pop() if opened else ""
-            if token != ")" and opening != "(?>":
-                return True
-    return False
 
 
 class SourceTreeTests(SynchronousTestCase):
@@ -106,20 +91,6 @@ class SourceTreeTests(SynchronousTestCase):
         self.assertEqual(
             [path.name for path in TEXT_FILES if pattern.search(path.read_text())], ["properties.py"]
         )
-
-    def test_every_possessive_group_is_atomic(self):
-        """Write ``(?>ab)*+``, which means the same as ``(?:ab)*+``.
-
-        Before Python 3.11.5, the latter keeps the text that its last, failed repetition has consumed
-        (CPython's gh-106052). Debian 12 has 3.11.2.
-        """
-        found = [
-            f"{path.relative_to(ROOT)}:{number}"
-            for path in PACKAGE
-            for number, line in enumerate(path.read_text().splitlines(), 1)
-            if re.search(POSSESSIVE_GROUP_END, line) and has_plain_possessive_group(line)
-        ]
-        self.assertEqual(found, [])
 
     def test_no_module_is_unused(self):
         """Every module is imported by another one, is an entry point, or is named in a systemd unit."""

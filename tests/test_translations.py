@@ -1,6 +1,5 @@
 """Tests that the catalogues fit the messages in the code and in the web UI."""
 
-import ast
 import gettext
 import re
 import string
@@ -71,16 +70,6 @@ class CatalogueTests(SynchronousTestCase):
     def test_error_replies_have_the_portuguese_of_the_catalogue(self):
         expected = translations.render_wire_portuguese(portuguese())
         self.assertTrue(translations.WIRE_PORTUGUESE.read_text() == expected, RENEW)
-
-    def test_no_translatable_message_is_inside_an_f_string(self):
-        """Before Python 3.12 the extractor does not look inside f-strings, so it would stay untranslated."""
-        for path in translations.PACKAGE.rglob("*.py"):
-            source = path.read_text()
-            if "N_(" not in source:
-                continue
-            nodes = ast.walk(ast.parse(source))
-            texts = [ast.unparse(node) for node in nodes if isinstance(node, ast.JoinedStr)]
-            self.assertEqual([text for text in texts if "N_(" in text], [], path)
 
     def test_compiled_catalogues_are_up_to_date(self):
         def messages(data):

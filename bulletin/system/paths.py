@@ -4,7 +4,7 @@ from pathlib import Path
 
 
 def exists(path: Path) -> bool:
-    """Return whether a path exists. From Python 3.14 on, `Path.exists` returns False for every error.
+    """Return whether a path exists. `Path.exists` would return False for every error.
 
     :raises OSError: there is no telling, as after a disk error or without permission.
     """

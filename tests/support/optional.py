@@ -169,7 +169,7 @@ BASH = _program("bash", "bash")
 GO = _program("go", "golang-go")
 NODE = Dependency(
     "node",
-    "apt install nodejs; version 18 or newer",
+    "Node.js 26 or newer",
     lambda: _succeeds("node", "-e", 'require("node:test")') and shutil.which("node"),
 )
 NODE_ZEROMQ = Dependency(

@@ -101,8 +101,7 @@ class SmtpServer:
     async def _abort(self):
         self._listener.close()
         for session in self.sessions:
-            # Python 3.11.2 fails to abort a TLS transport that was closed twice.
-            if session.transport is not None and not session.transport.is_closing():
+            if session.transport is not None:
                 session.transport.abort()
         tasks = asyncio.all_tasks() - {asyncio.current_task()}
         for task in tasks:

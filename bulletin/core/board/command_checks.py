@@ -16,10 +16,6 @@ from bulletin.core.board.settings import INVITE_ONLY, LAST_DELETED, TOKEN, WEBHO
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Refusal
 
-_TOKEN: Final = AuthMethod.TOKEN
-_WEBHOOK: Final = AuthMethod.WEBHOOK
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
-
 _LOGINS: Final = (accounts.NewToken, sso.IdentityLogin)
 
 
@@ -29,10 +25,10 @@ def authenticate(settings: BoardSettings, command: Command) -> AuthMethod:
         return command.auth
     token = command.auth.hex()
     if settings.get(TOKEN, command.user, token) is not None:
-        return _TOKEN
+        return AuthMethod.TOKEN
     is_post = command.kind == posts.PUBLISH.kind
     if is_post and settings.webhooks.name_of(command.target, token) == command.user:
-        return _WEBHOOK
+        return AuthMethod.WEBHOOK
     return AuthMethod.INVALID_TOKEN
 
 
@@ -92,7 +88,9 @@ def _user_refusal(settings: BoardSettings, command: Command, payload: Any, actor
     rule = COMMAND_RULES[command.kind]
     code = check_permission(settings, rule, actor.user, actor.auth, command.target, command.time)
     if code is None:
-        return Code.MUTED if actor.auth is _WEBHOOK and _is_creator_muted(settings, command) else None
+        return (
+            Code.MUTED if actor.auth is AuthMethod.WEBHOOK and _is_creator_muted(settings, command) else None
+        )
     is_in_inbox = rule.applies_to is POST and stream_kind_of(payload) is StreamKind.INBOX
     if code is Code.FORBIDDEN and is_in_inbox and actor.user in settings.guests.names:
         return None  # An inbox has no roles. `_is_others_private_message` guards it instead.

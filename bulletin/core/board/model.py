@@ -1,16 +1,11 @@
 """The board's data model: streams, posts, and their attachments and reactions."""
 
 from enum import IntEnum
-from typing import Final
 
 import attrs
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.value_class import value
-
-_WEBHOOK: Final = AuthMethod.WEBHOOK
-_ANONYMOUS: Final = AuthMethod.ANONYMOUS
-_IMPORTED: Final = AuthMethod.IMPORTED
 
 
 class StreamKind(IntEnum):
@@ -165,16 +160,16 @@ class Post:
 
     @property
     def by_webhook(self) -> bool:
-        return self.auth is _WEBHOOK
+        return self.auth is AuthMethod.WEBHOOK
 
     @property
     def bot(self) -> bool:
         """Whether a webhook or a bot wrote the post."""
-        return self.auth is _WEBHOOK or self.owner != ""
+        return self.auth is AuthMethod.WEBHOOK or self.owner != ""
 
     @property
     def anonymous(self) -> bool:
-        return self.auth is _ANONYMOUS
+        return self.auth is AuthMethod.ANONYMOUS
 
     @property
     def unreadable(self) -> bool:
@@ -187,7 +182,7 @@ class Post:
 
         Such a post mentions nobody, notifies nobody, is never unread, and has no badge.
         """
-        return self.auth is _IMPORTED
+        return self.auth is AuthMethod.IMPORTED
 
 
 def post_key(stream: str, seq: int) -> str:

@@ -36,12 +36,6 @@ from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code
 from bulletin.core.value_class import value
 
-_USER: Final = IdScope.USER
-_UNAUTHENTICATED: Final = AuthMethod.UNAUTHENTICATED
-_INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
-_WEBHOOK: Final = AuthMethod.WEBHOOK
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
-
 PROTECTED_SCOPE: Final = 2
 _TOKEN_SCOPE: Final = 3
 """The scopes of keys that commands don't name themselves. They continue the numbers of :class:`IdScope`."""
@@ -87,16 +81,16 @@ class Retries:
         scope, user, id_ = command.scope, command.user, command.id
         content = findings.content or content_hash(command)
         session = parse_session_id(scope, user, id_) if ":" in id_ else None
-        if scope is not _USER or command.revision < Gate.AUTHENTICATED_RETRIES:
+        if scope is not IdScope.USER or command.revision < Gate.AUTHENTICATED_RETRIES:
             return self._in_namespace(
-                operation_key(scope, user if scope is _USER else "", id_), id_, content, b"", session
+                operation_key(scope, user if scope is IdScope.USER else "", id_), id_, content, b"", session
             )
-        if auth is _UNAUTHENTICATED:
+        if auth is AuthMethod.UNAUTHENTICATED:
             return self._unauthenticated(command, content, session)
         token = command.auth if isinstance(command.auth, bytes) else findings.rejected_token
-        if auth is _INVALID_TOKEN:
+        if auth is AuthMethod.INVALID_TOKEN:
             return Attempt(b"", content, original=self._made_with(token, command, content))
-        if auth is _WEBHOOK:
+        if auth is AuthMethod.WEBHOOK:
             attempt = self._in_namespace(_token_key(token, id_), id_, content, token, None)
         else:
             attempt = self._in_namespace(
@@ -119,7 +113,7 @@ class Retries:
 
     def _unauthenticated(self, command: Command, content: bytes, session: SessionId | None) -> Attempt:
         user, id_ = command.user, command.id
-        key = operation_key(_USER, user, id_)
+        key = operation_key(IdScope.USER, user, id_)
         if session is None:
             return self._in_namespace(key, id_, content, b"", None)
         own = SessionId(user, _OPEN_SESSION_PREFIX + session.session, session.number)
@@ -136,7 +130,7 @@ class Retries:
 
     def _accepted_in_open(self, command: Command, content: bytes) -> Answer | None:
         """Return the answer to the same request from before its name had a password, unless that was a refusal."""
-        found = self.window.find(operation_key(_USER, command.user, command.id), command.id)
+        found = self.window.find(operation_key(IdScope.USER, command.user, command.id), command.id)
         return found[1] if found is not None and found[0] == content and not found[1].code else None
 
     def _made_with(self, token: bytes, command: Command, content: bytes) -> Answer | None:

@@ -20,17 +20,18 @@ RECORDED_FROM_LEVEL: Final = 23
 CHANGES_MAX: Final = 100
 """Beyond this many changes in one channel, an author's oldest period is dropped. Changing it needs a gate."""
 
-_TOKEN: Final = AuthMethod.TOKEN
 _ALWAYS: Final = (0,)
 
 
 def _is_staff_now(board: BoardState, user: str, channel: str) -> bool:
-    return is_moderator(board.settings, user, _TOKEN, channel) and not board.settings.bots.owner_of(user)
+    return is_moderator(board.settings, user, AuthMethod.TOKEN, channel) and not board.settings.bots.owner_of(
+        user
+    )
 
 
 def record_role(board: BoardState, actor: Actor, channel: StreamHead) -> bool:
     """Record whether the actor writes a channel's next post as staff, and return that."""
-    is_staff = actor.auth is _TOKEN and _is_staff_now(board, actor.user, channel.name)
+    is_staff = actor.auth is AuthMethod.TOKEN and _is_staff_now(board, actor.user, channel.name)
     changes = board.settings.get(STAFF_POSTS, channel.name, actor.user) or ()
     if is_staff != len(changes) % 2 and board.level >= RECORDED_FROM_LEVEL:
         kept = changes[2:] if len(changes) >= CHANGES_MAX else changes
@@ -68,4 +69,6 @@ def is_by_staff(board: BoardState, post: Post) -> bool:
     """
     if board.level >= RECORDED_FROM_LEVEL:
         return StaffHistory(board.settings.get_all(STAFF_POSTS, post.stream)).has_written(post)
-    return post.by_administrator or (post.auth is _TOKEN and _is_staff_now(board, post.user, post.stream))
+    return post.by_administrator or (
+        post.auth is AuthMethod.TOKEN and _is_staff_now(board, post.user, post.stream)
+    )

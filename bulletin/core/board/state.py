@@ -22,10 +22,6 @@ from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.interface import index_of
 
-_CHANNEL: Final = StreamKind.CHANNEL
-_INBOX: Final = StreamKind.INBOX
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
-
 _CLOCK_SKEW_SECONDS: Final = 1.0
 """A smaller step back is the ordinary difference between two servers' clocks."""
 
@@ -54,14 +50,14 @@ class BoardState:
 
     def has_user(self, name: str) -> bool:
         """Return whether a user exists. An erased one doesn't."""
-        return self.head(_INBOX, name) is not None and not self.settings.users.is_erased(name)
+        return self.head(StreamKind.INBOX, name) is not None and not self.settings.users.is_erased(name)
 
     def has_inbox(self, name: str) -> bool:
         """Return whether a name is or was a user's. An erased user's inbox keeps others' messages."""
-        return self.head(_INBOX, name) is not None
+        return self.head(StreamKind.INBOX, name) is not None
 
     def has_channel(self, name: str) -> bool:
-        return self.head(_CHANNEL, name) is not None
+        return self.head(StreamKind.CHANNEL, name) is not None
 
     def similar_name(self, kind: StreamKind, name: str) -> str | None:
         """Return an existing name that looks like ``name`` or differs from it only in case, or None."""
@@ -115,7 +111,7 @@ class BoardState:
         if (
             stream is None
             or stream.kind is not kind
-            or (kind is _CHANNEL and self.settings.channels.is_deleted(name))
+            or (kind is StreamKind.CHANNEL and self.settings.channels.is_deleted(name))
         ):
             return None
         return stream
@@ -135,7 +131,11 @@ class BoardState:
             number of users.
         """
         stream = self.streams.by_name.get(name)
-        if self.settings.users.by_display_name(name) if stream is None else stream.kind is not _INBOX:
+        if (
+            self.settings.users.by_display_name(name)
+            if stream is None
+            else stream.kind is not StreamKind.INBOX
+        ):
             raise Refusal(Code.NAME_IN_USE, "user")
         if self.settings.users.is_erased(name):
             raise Refusal(Code.USER_REMOVED, "user")
@@ -153,7 +153,7 @@ class BoardState:
         stream = self.streams.by_name.get(name)
         is_title = self.settings.channels.by_title(name) not in (None, name)
         was_group = self.settings.groups.is_group(name) and self.settings.channels.is_deleted(name)
-        if is_title or was_group or (stream is not None and stream.kind is not _CHANNEL):
+        if is_title or was_group or (stream is not None and stream.kind is not StreamKind.CHANNEL):
             raise Refusal(Code.NAME_IN_USE, "canal")
         deleted = self.settings.by_subject(REMOVED) if revision >= Gate.DELETED_CHANNELS_UNCOUNTED else ()
         if is_counted and (stream is None or name in deleted):
@@ -170,11 +170,11 @@ class BoardState:
         if name not in self.streams.by_name:
             self.rows.append(self.streams.create(kind, name, position))
             # A new user must not inherit a webhook's exemption. There is none before `WEBHOOKS_EXEMPTED`.
-            if kind is _INBOX:
+            if kind is StreamKind.INBOX:
                 self.settings.discard(RATE_EXEMPT, "", name)
-            if kind is _CHANNEL:
+            if kind is StreamKind.CHANNEL:
                 self.settings.channels.classify(name)
-        elif kind is _CHANNEL and self.settings.channels.is_deleted(name):
+        elif kind is StreamKind.CHANNEL and self.settings.channels.is_deleted(name):
             # Continue the old numbering: readers would take lower numbers for a reset of the board.
             self.settings.set(REMOVED, name, "", None)
         else:
@@ -236,7 +236,7 @@ class BoardState:
             mentions is None
             and "@" in command.message
             and actor.revision >= Gate.MENTIONS_STORED
-            and stream.kind is _CHANNEL
+            and stream.kind is StreamKind.CHANNEL
         ):
             mentions = ()  # whichever command adds it, it must not pass for a legacy post
         if may_mention_all or by_administrator or mentions is not None or thread:

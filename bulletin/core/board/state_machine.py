@@ -77,11 +77,6 @@ _packer: Final = msgpack.Packer()
 _pack: Final = _packer.pack
 
 
-_INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
-_FILE: Final = StreamKind.FILE
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
-
-
 def _pack_settings(rows: tuple[Row, ...]) -> bytes:
     """Encode the final values of the settings that one command has changed, for the digest."""
     if SettingRow not in map(type, rows):
@@ -289,7 +284,7 @@ class StateMachine(CheckedState):
             actor = self._actor(command, auth, findings)
             return pack_answer(Refusal(attempt.conflict, "id"), command.id, actor, term), None
         is_recorded = not findings.refusal and (
-            auth is not _INVALID_TOKEN or command.revision < Gate.AUTHENTICATED_RETRIES
+            auth is not AuthMethod.INVALID_TOKEN or command.revision < Gate.AUTHENTICATED_RETRIES
         )
         if is_recorded:
             self._clock = command.clock if command.clock > self._clock else self._clock + 1
@@ -304,7 +299,7 @@ class StateMachine(CheckedState):
         if self.settings.added_or_removed:
             self._follow_changed_settings(actor)
         # Only the post that a file is attached to is published, not its pieces.
-        return answer, result if isinstance(result, Post) and result.kind is not _FILE else None
+        return answer, result if isinstance(result, Post) and result.kind is not StreamKind.FILE else None
 
     def _actor(self, command: Command, auth: AuthMethod, findings: Findings) -> Actor:
         return Actor(

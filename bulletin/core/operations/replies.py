@@ -56,8 +56,6 @@ from bulletin.core.wire.publications import Published, read_flat_or_placeholder,
 from bulletin.core.wire.refusals import ERROR, printable_text, read_refusal
 from bulletin.core.wire.timestamps import parse_timestamp
 
-_NATIVE: Final = Dialect.NATIVE
-
 _OLD_HISTORY: Final = "history_channel"
 """A legacy name of the history operation.
 
@@ -406,7 +404,7 @@ def write(header: Header, result: Result, clock: int, timestamp: float) -> bytes
     :param timestamp: the sender's time, in seconds since the epoch.
     """
     inner = fields_of_result(header, result)
-    if header.dialect is _NATIVE:
+    if header.dialect is Dialect.NATIVE:
         inner["msg"] = _CONFIRMATIONS.get(type(result), "Anotado.")
         return encode_envelope(header, inner, clock, timestamp)
     outer_fields: dict[str, Any] = {"success": True}

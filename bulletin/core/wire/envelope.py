@@ -49,12 +49,7 @@ class Encoding(Enum):
     JSON = "json"
 
 
-_JSON: Final = Encoding.JSON
-_MSGPACK: Final = Encoding.MSGPACK
-_NATIVE: Final = Dialect.NATIVE
-_SERVICE: Final = Dialect.SERVICE
 _KEYS: Final = {dialect: dialect.value for dialect in Dialect}
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
 
 _DIALECT_BY_KEY: Final = tuple((dialect.value[place], dialect) for place in (0, 1) for dialect in Dialect)
 
@@ -100,8 +95,8 @@ def detect_encoding(body: bytes) -> Encoding:
     if first == _JSON_START or (
         first in _JSON_WHITESPACE and body[:64].lstrip(_JSON_WHITESPACE)[:1] == _JSON_START
     ):
-        return _JSON
-    return _MSGPACK
+        return Encoding.JSON
+    return Encoding.MSGPACK
 
 
 def fallback_header(body: bytes) -> Header:
@@ -117,9 +112,9 @@ def _detect_dialect(outer: dict[str, Any]) -> Dialect:
     decides: first ``opcao`` or ``service``, then ``dados`` or ``data``. The default is ``service``/``data``.
     """
     if outer.get("opcao"):
-        return _NATIVE
+        return Dialect.NATIVE
     if outer.get("service"):
-        return _SERVICE
+        return Dialect.SERVICE
     for key, dialect in _DIALECT_BY_KEY:
         if key in outer:
             return dialect
@@ -142,7 +137,7 @@ def decode_envelope(
     :raises Refusal: the body is undecodable, exceeds a limit, or is not a map.
     """
     encoding = detect_encoding(body)
-    decode = unpack if encoding is _MSGPACK else unpack_json
+    decode = unpack if encoding is Encoding.MSGPACK else unpack_json
     outer = decode(body, bytes_max=bytes_max, nesting_max=nesting_max, items_max=items_max, lenient=lenient)
     if type(outer) is not dict:
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
@@ -217,7 +212,7 @@ def encode_envelope(
     outer = {name_key: header.name, inner_key: inner, "timestamp": timestamp, "clock": clock}
     if outer_fields is not None:
         outer.update(outer_fields)
-    return pack(outer) if header.encoding is _MSGPACK else pack_json(outer)
+    return pack(outer) if header.encoding is Encoding.MSGPACK else pack_json(outer)
 
 
 def parse_clock(raw: object) -> int | None:

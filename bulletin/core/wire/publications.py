@@ -50,8 +50,6 @@ from bulletin.core.wire.fields import (
 )
 from bulletin.core.wire.timestamps import parse_timestamp
 
-_CHANNEL: Final = StreamKind.CHANNEL
-
 HEADS_TOPIC: Final = b"\0heads"
 CHANGES_TOPIC: Final = b"\0changes"
 PRESENCE_TOPIC: Final = b"\0present"
@@ -253,7 +251,7 @@ class Published:
     @property
     def channel(self) -> str | None:
         """The post's channel, or None for a private message."""
-        return self.stream if self.kind is _CHANNEL else None
+        return self.stream if self.kind is StreamKind.CHANNEL else None
 
     @property
     def written(self) -> float:
@@ -361,7 +359,7 @@ def to_flat_fields(post: Post | Published) -> dict[str, Any]:
     """Return a post's fields as one flat map, as used in history pages and at the top level of a publication."""
     stream, user = post.stream, post.user
     fields: dict[str, Any]
-    if post.kind is _CHANNEL:
+    if post.kind is StreamKind.CHANNEL:
         fields = {"type": "channel", "topic": stream, "user": user, "channel": stream, "canal": stream}
     else:
         fields = {"type": "user", "topic": stream, "src": user, "user": user, "from": user}

@@ -51,7 +51,7 @@ def import_all(*, uses_etcd: bool = False, has_laboratory: bool = False) -> None
     if uses_etcd:
         import_module("bulletin.roles.server.etcd_admin")
     # Python's method cache refers to names all over the heap. A child would copy a page for each eviction.
-    getattr(sys, "_clear_internal_caches" if sys.version_info >= (3, 13) else "_clear_type_cache")()
+    sys._clear_internal_caches()  # noqa: SLF001 - documented, despite its name
     release_freed_memory()
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 

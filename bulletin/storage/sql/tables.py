@@ -200,11 +200,6 @@ def write_rows(
     )
 
 
-_INBOX: Final = StreamKind.INBOX
-_FILE: Final = StreamKind.FILE
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
-
-
 class _RowBatch:
     """Collects the rows of one transaction, grouped by table."""
 
@@ -229,9 +224,9 @@ class _RowBatch:
                 number, post = row.number, row.post
                 self._posts.append((post_key(number, post.seq), encode_post(number, post)))
                 self._heads[number] = post
-                if post.kind is _INBOX:
+                if post.kind is StreamKind.INBOX:
                     self._conversations.append((number, post.user, post.clock, post.seq))
-                elif post.kind is _FILE:
+                elif post.kind is StreamKind.FILE:
                     self._pieces.append((post_key(number, post.seq), referenced_hash(post.message)))
             case OperationRow():
                 self._operations.append(row)

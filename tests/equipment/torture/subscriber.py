@@ -53,7 +53,7 @@ class Subscriber(threading.Thread):
         self._record = record
         self._shown = record.shown[name]
         self._streams = streams
-        self._zmq_context = context  # Thread has a `_context` from Python 3.14 on
+        self._zmq_context = context  # Thread has its own `_context`
         self._endpoints = endpoints
         self._reconnects = reconnects
         self._rng = Random(name)

@@ -63,7 +63,6 @@ class EtcdTlsTests(TestCase):
         self.addCleanup(etcd.wait)
         self.addCleanup(etcd.kill)
         self.context = ssl.create_default_context(cafile=self.folder / "ca.crt")
-        self.context.verify_flags |= ssl.VERIFY_X509_STRICT  # Python's default since 3.13
         self.context.load_cert_chain(self.folder / "board.crt", self.folder / "board.key")
         until(self.is_up, "etcd answers", 60.0)
         board = {"key": b64encode(b"school/").decode(), "range_end": b64encode(b"school0").decode()}

@@ -5,7 +5,7 @@ and nothing more. Only authenticated users can be recognised as a post's author,
 private one. A webhook can only post to its channel.
 """
 
-from typing import Any, Final
+from typing import Any
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Access, CommandRule
@@ -32,23 +32,12 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import Code, Reason, Refusal
 
-_ADMINISTRATOR: Final = AuthMethod.ADMINISTRATOR
-_UNAUTHENTICATED: Final = AuthMethod.UNAUTHENTICATED
-_INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
-_TOKEN: Final = AuthMethod.TOKEN
-_WEBHOOK: Final = AuthMethod.WEBHOOK
-_NO_ACCESS: Final = Access.NONE
-_READ: Final = Access.READ
-_POST: Final = Access.POST
-_CHANNEL: Final = StreamKind.CHANNEL
-# These aliases are used for every post: a global is much faster to look up than an enum member.
-
 
 def has_admin_rights(settings: BoardSettings, user: str, auth: AuthMethod) -> bool:
     """Return whether a user is an administrator, who has all permissions outside group conversations."""
-    if auth is _ADMINISTRATOR:
+    if auth is AuthMethod.ADMINISTRATOR:
         return True
-    return auth is not _UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
+    return auth is not AuthMethod.UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
 
 
 def rank_of(role: object) -> int:
@@ -59,7 +48,7 @@ def rank_of(role: object) -> int:
 def role_of(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> str | None:
     if has_admin_rights(settings, user, auth) and not settings.groups.is_group(channel):
         return OWNER
-    return None if auth is _UNAUTHENTICATED else settings.roles.role_in(channel, user)
+    return None if auth is AuthMethod.UNAUTHENTICATED else settings.roles.role_in(channel, user)
 
 
 def is_moderator(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
@@ -74,36 +63,38 @@ def check_permission(
 
     :param time: the command's time.
     """
-    if auth is _ADMINISTRATOR:
+    if auth is AuthMethod.ADMINISTRATOR:
         return Code.USER_REMOVED if settings.users.is_erased(user) else None
     if settings.users.is_banned(user):
         return Code.USER_REMOVED
-    if auth is _INVALID_TOKEN or (
-        auth is _UNAUTHENTICATED and (settings.users.has_password(user) or settings.policy != OPEN)
+    if auth is AuthMethod.INVALID_TOKEN or (
+        auth is AuthMethod.UNAUTHENTICATED and (settings.users.has_password(user) or settings.policy != OPEN)
     ):
         return Code.NOT_AUTHORIZED
-    if auth is _UNAUTHENTICATED and settings.webhooks.has_name(user):
+    if auth is AuthMethod.UNAUTHENTICATED and settings.webhooks.has_name(user):
         return Code.NAME_IN_USE
     needs, guests = rule.needs, settings.guests
-    if guests.ends and auth is _TOKEN and guests.has_ended(user, time):
+    if guests.ends and auth is AuthMethod.TOKEN and guests.has_ended(user, time):
         return Code.NOT_AUTHORIZED
-    if not rule.when_muted and settings.roles.is_muted(user, "" if needs is _NO_ACCESS else target, time):
+    if not rule.when_muted and settings.roles.is_muted(user, "" if needs is Access.NONE else target, time):
         return Code.MUTED
-    needs_reading = needs is _READ or (user in guests.names and needs is not _NO_ACCESS and auth is _TOKEN)
-    if needs_reading and not may_read(settings, user, auth, _CHANNEL, target):
+    needs_reading = needs is Access.READ or (
+        user in guests.names and needs is not Access.NONE and auth is AuthMethod.TOKEN
+    )
+    if needs_reading and not may_read(settings, user, auth, StreamKind.CHANNEL, target):
         return Code.FORBIDDEN
     return None if _may_write_in(settings, user, auth, target, needs) else Code.FORBIDDEN
 
 
 def closures_of(settings: BoardSettings, channel: str, access: Access) -> list[Closure]:
     """Return what now limits an access to a channel. Closures limit only writing and posting."""
-    if access is _NO_ACCESS or access is _READ:
+    if access is Access.NONE or access is Access.READ:
         return []
     return [
         closure
         for setting, closure in CLOSURES.items()
         if channel in (settings.spaces.archived if setting == ARCHIVED else settings.by_subject(setting))
-        and (access is _POST or not closure.only_posts)
+        and (access is Access.POST or not closure.only_posts)
     ]
 
 
@@ -112,7 +103,7 @@ def closing_reason(
 ) -> Reason | None:
     """Return why a channel forbids an access, as far as its user may know."""
     if not is_readable:
-        return None if access is _NO_ACCESS else settings.trash.reason_for(channel)
+        return None if access is Access.NONE else settings.trash.reason_for(channel)
     return next(
         (closure.reason for closure in closures_of(settings, channel, access) if closure.reason), None
     )
@@ -121,7 +112,9 @@ def closing_reason(
 def _may_write_in(settings: BoardSettings, user: str, auth: AuthMethod, channel: str, access: Access) -> bool:
     for closure in closures_of(settings, channel, access):
         if not (
-            closure.webhooks if auth is _WEBHOOK else role_of(settings, user, auth, channel) in closure.roles
+            closure.webhooks
+            if auth is AuthMethod.WEBHOOK
+            else role_of(settings, user, auth, channel) in closure.roles
         ):
             return False
     return True
@@ -156,7 +149,7 @@ def may_pin(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) 
 
 def may_mention_all(settings: BoardSettings, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user's ``@all`` notifies the readers of a channel."""
-    if auth is _WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
+    if auth is AuthMethod.WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
         return True
     if user in settings.guests.names:
         return is_moderator(settings, user, auth, channel)
@@ -180,9 +173,13 @@ def may_edit(
     :param channel: the post's channel, or empty for a private message.
     :param has_secret: whether the request had the post's secret and the secret had not expired.
     """
-    if not (deletes or auth is _ADMINISTRATOR or _may_write_in(settings, user, auth, channel, _POST)):
+    if not (
+        deletes
+        or auth is AuthMethod.ADMINISTRATOR
+        or _may_write_in(settings, user, auth, channel, Access.POST)
+    ):
         return False  # rewriting an old post would be a way to publish
-    if auth is _UNAUTHENTICATED:
+    if auth is AuthMethod.UNAUTHENTICATED:
         return has_secret and user == author  # anybody could claim to have written it
     if user == author:
         return True
@@ -245,7 +242,9 @@ def is_read_restricted(settings: BoardSettings, kind: StreamKind, stream: str) -
     """
     if settings.policy == INVITE_ONLY:
         return True
-    return is_private(settings, stream) if kind is _CHANNEL else _is_inbox_protected(settings, stream)
+    return (
+        is_private(settings, stream) if kind is StreamKind.CHANNEL else _is_inbox_protected(settings, stream)
+    )
 
 
 def may_read(settings: BoardSettings, reader: str, auth: AuthMethod, kind: StreamKind, stream: str) -> bool:
@@ -254,7 +253,7 @@ def may_read(settings: BoardSettings, reader: str, auth: AuthMethod, kind: Strea
     Even an administrator can read a private channel only after joining it, which its members can see.
     A guest needs a role in a public channel too.
     """
-    if auth is _UNAUTHENTICATED:
+    if auth is AuthMethod.UNAUTHENTICATED:
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
         return not _is_inbox_protected(settings, stream) or reader == stream

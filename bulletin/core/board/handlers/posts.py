@@ -45,12 +45,6 @@ from bulletin.core.board.text.names import has_everyone_word
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
-_TOKEN: Final = AuthMethod.TOKEN
-_WEBHOOK: Final = AuthMethod.WEBHOOK
-_CHANNEL: Final = StreamKind.CHANNEL
-_INBOX: Final = StreamKind.INBOX
-# In Python 3.11, a global is ten times as fast to look up as an enum member.
-
 _NO_MENTIONS: Final = False, None
 
 LAST_DELETED_MAX: Final = 400
@@ -89,7 +83,7 @@ def _destination(kind: StreamKind, missing: Code, field: str) -> Target:
         if board.head(kind, command.target) is None:
             raise Refusal(missing, field)
         sender = board.streams.by_name.get(actor.user)
-        if (sender is None or sender.kind is not _INBOX) and actor.auth is not _WEBHOOK:
+        if (sender is None or sender.kind is not StreamKind.INBOX) and actor.auth is not AuthMethod.WEBHOOK:
             board.check_user_name(actor.user)
 
     return Target(check, field, before_user=True)
@@ -98,7 +92,7 @@ def _destination(kind: StreamKind, missing: Code, field: str) -> Target:
 def _is_administrator_in_person(settings: BoardSettings, actor: Actor) -> bool:
     """Return whether an administrator sent a command with a login, and not through a webhook or a control socket."""
     return (
-        actor.auth is _TOKEN
+        actor.auth is AuthMethod.TOKEN
         and settings.users.is_administrator(actor.user)
         and actor.revision >= Gate.ADMINISTRATOR_BADGE
         and not actor.findings.is_hook
@@ -108,9 +102,9 @@ def _is_administrator_in_person(settings: BoardSettings, actor: Actor) -> bool:
 def check_new_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
     """Apply the rules for every new post: named, anonymous, private, imported, or from a webhook."""
     stream = board.streams.by_name[command.target]
-    if stream.kind is _INBOX:
+    if stream.kind is StreamKind.INBOX:
         _check_recipient(board, actor, stream.name)
-    if extras is not None and actor.auth is not _WEBHOOK:
+    if extras is not None and actor.auth is not AuthMethod.WEBHOOK:
         _check_extras(board, actor, stream, extras)
 
 
@@ -144,7 +138,7 @@ def _check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: P
 
 def _check_named_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
     check_new_post(board, actor, command, extras)
-    if extras is not None and actor.auth is not _WEBHOOK:
+    if extras is not None and actor.auth is not AuthMethod.WEBHOOK:
         if extras.reply:
             check_named_reply(board.settings, actor, command.target, extras.reply)
         if extras.poll_options:
@@ -155,18 +149,18 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     """Add a post to a channel or an inbox, and register its sender."""
     settings, streams = board.settings, board.streams.by_name
     stream = streams[command.target]
-    if actor.user not in streams and actor.auth is not _WEBHOOK:
+    if actor.user not in streams and actor.auth is not AuthMethod.WEBHOOK:
         take_share(settings, actor, USER_SHARE, "user")
-        board.create_stream(_INBOX, actor.user, actor.position)
+        board.create_stream(StreamKind.INBOX, actor.user, actor.position)
     to_all, mentions = (
         _mentions(settings, actor, stream, command.message) if "@" in command.message else _NO_MENTIONS
     )
     _forget_other_creator(settings, actor.user, stream.name)
     has_badge = _is_administrator_in_person(settings, actor)
-    is_bot = actor.auth is _TOKEN and settings.bots.owner_of(actor.user)
-    is_staff = stream.kind is _CHANNEL and record_role(board, actor, stream)
+    is_bot = actor.auth is AuthMethod.TOKEN and settings.bots.owner_of(actor.user)
+    is_staff = stream.kind is StreamKind.CHANNEL and record_role(board, actor, stream)
     is_incomplete = is_bot or (is_staff and stream.name in settings.by_subject(THREADED))
-    if extras is None or actor.auth is _WEBHOOK:
+    if extras is None or actor.auth is AuthMethod.WEBHOOK:
         post = board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
     else:
         post = _append_with_extras(board, actor, command, extras, to_all, has_badge, mentions)
@@ -207,13 +201,15 @@ def _append_with_extras(
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
     kind=3, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_named_post,
-    applies_to=_destination(_CHANNEL, Code.NO_SUCH_CHANNEL, "canal"), needs=Access.POST, who=anybody, when_muted=False,
+    applies_to=_destination(StreamKind.CHANNEL, Code.NO_SUCH_CHANNEL, "canal"),
+    needs=Access.POST, who=anybody, when_muted=False,
     has_mentions=True,
 )  # fmt: skip
 
 SEND: Final[CommandRule[PostExtras | None]] = CommandRule(
     kind=4, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_named_post,
-    applies_to=_destination(_INBOX, Code.NO_SUCH_USER, "receptor"), needs=Access.NONE, who=anybody, when_muted=False,
+    applies_to=_destination(StreamKind.INBOX, Code.NO_SUCH_USER, "receptor"),
+    needs=Access.NONE, who=anybody, when_muted=False,
     for_guests=True,
 )  # fmt: skip
 
@@ -222,7 +218,7 @@ def _mentions(
     settings: BoardSettings, actor: Actor, stream: StreamHead, text: str
 ) -> tuple[bool, tuple[str, ...] | None]:
     """Return the ``may_mention_all`` and ``mentions`` of a post that gets this text."""
-    if "@" not in text or stream.kind is not _CHANNEL or actor.revision < Gate.MENTION_ALL_STORED:
+    if "@" not in text or stream.kind is not StreamKind.CHANNEL or actor.revision < Gate.MENTION_ALL_STORED:
         return _NO_MENTIONS
     is_allowed = may_mention_all(settings, actor.user, actor.auth, stream.name)
     if actor.revision < Gate.MENTIONS_STORED:
@@ -321,7 +317,7 @@ def deletes_own_post(actor: Actor, command: Command) -> bool:
         and command.kind == EDIT.kind
         and not command.message
         and actor.findings.author == actor.user
-        and (actor.auth is _TOKEN or actor.findings.has_secret)
+        and (actor.auth is AuthMethod.TOKEN or actor.findings.has_secret)
     )
 
 

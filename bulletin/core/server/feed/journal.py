@@ -61,7 +61,6 @@ CHANGES_MAX: Final = 20_000
 COUNTED_POSTS_MAX: Final = 100
 """The new posts of a channel are counted up to this number."""
 
-_CHANNEL: Final = StreamKind.CHANNEL
 
 _BOOKKEEPING: Final = frozenset({ARRIVAL, STAFF_POSTS, USAGE})
 """These cause no event. They are skipped early, since one command can write thousands."""
@@ -142,7 +141,7 @@ class Journal:
 
     def _record_news(self, index: int, outcome: Outcome) -> None:
         post, rows = outcome.post, outcome.rows
-        if post is not None and post.kind is _CHANNEL:
+        if post is not None and post.kind is StreamKind.CHANNEL:
             indexes = self._post_indexes.get(post.stream)
             if indexes is None:
                 indexes = self._post_indexes[post.stream] = deque(maxlen=COUNTED_POSTS_MAX)
@@ -170,7 +169,9 @@ class Journal:
         initial = {Change(kind, name) for name in created for kind in (Kind.PERSON, Kind.LISTING)}
         for row in rows:
             if isinstance(row, StreamRow) and row.kind is not StreamKind.FILE:
-                self._put(Change(Kind.CREATED if row.kind is _CHANNEL else Kind.JOINED, row.name), index)
+                self._put(
+                    Change(Kind.CREATED if row.kind is StreamKind.CHANNEL else Kind.JOINED, row.name), index
+                )
             elif isinstance(row, EditRow):
                 self._put(Change(Kind.EDIT, self._streams.by_number(row.number).name, row.seq, row.by), index)
             elif isinstance(row, SettingRow) and not (removes_posts and self._went_with_post(row, rows)):
@@ -217,7 +218,7 @@ class Journal:
             candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1].encode()): True}
         elif rule.of_channel and subject:
             is_channel = (
-                self._streams.by_name[subject].kind is _CHANNEL
+                self._streams.by_name[subject].kind is StreamKind.CHANNEL
             )  # the pieces of a file are purged, too
             candidates = {
                 Change(Kind.CHANNEL, subject): is_shown
@@ -239,7 +240,7 @@ class Journal:
 
     def _changes_of_post(self, row: SettingRow) -> list[Change]:
         stream, seq = split_post_key(row.subject)
-        if row.setting == REACTION and self._streams.by_name[stream].kind is _CHANNEL:
+        if row.setting == REACTION and self._streams.by_name[stream].kind is StreamKind.CHANNEL:
             return [Change(Kind.REACTION, stream, seq, row.which)]
         if row.setting == VOTE:
             return [Change(Kind.VOTE, stream, seq, row.which)]
