@@ -32,7 +32,10 @@ export function sentenceTable(table) {
   /** @type {(key: Key, values?: Values) => string} */
   const say = (key, values = {}) =>
     templateOf(table[key], Number(values.number)).replace(/\{(\w+)\}/g, (_, name) => isolated(values[name]));
-  /** @type {(key: string) => key is Key} */
+  /**
+   * @param {string} key
+   * @returns {key is Key}
+   */
   const has = (key) => Object.hasOwn(table, key);
   return Object.assign(say, { has });
 }

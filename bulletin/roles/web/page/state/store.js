@@ -124,7 +124,7 @@ export class Store {
     return 'canais' in this.settings;
   }
 
-  /** @param {keyof FIRST_LEVELS} ability A board lacks the newest ones until its upgrade is finished. */
+  /** @param {keyof typeof FIRST_LEVELS} ability A board lacks the newest until its upgrade is finished. */
   supports(ability) {
     return this.upgradeLevel >= FIRST_LEVELS[ability];
   }

@@ -82,7 +82,7 @@ function closeIfOutside({ target }) {
 }
 
 export function startMenu() {
-  toggle.onclick = () => setOpen(panel.hidden);
+  toggle.onclick = () => setOpen(Boolean(panel.hidden));
   for (const button of submenuButtons) {
     button.dataset.keepOpen = '';
     button.onclick = () => showSubmenu(panel.matches('.in-submenu') ? null : button);

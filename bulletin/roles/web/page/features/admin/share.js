@@ -35,7 +35,8 @@ export async function createLink(author, fields) {
 /** Returns the menu of how many days a link works. */
 export const validityChoice = () => element('select', { 'aria-label': say('validity') },
   ...Object.entries(VALID_DAYS).map(([label, value]) =>
-    element('option', { value, selected: value === 7 }, say(/** @type {keyof VALID_DAYS} */ (label)))));
+    element('option', { value, selected: value === 7 },
+      say(/** @type {keyof typeof VALID_DAYS} */ (label)))));
 
 /**
  * Shows a QR code as large as the window, for a projector. Any click closes it.

@@ -55,7 +55,7 @@ export function openSheet({ post, me, anchor, actions, react }) {
   });
   const reactors = element('ul', { className: 'reactors reactions', 'aria-label': say('whoReacted') }, ...rows.map(({ emoji, names }) =>
     element('li', {}, toggle(emoji, element('span', {}, reactionCount(post, emoji))), names)));
-  const offered = /** @type {(keyof DRAWINGS & Parameters<typeof say>[0])[]} */ (Object.keys(others));
+  const offered = /** @type {(keyof typeof DRAWINGS & Parameters<typeof say>[0])[]} */ (Object.keys(others));
   const entries = offered.map((name) =>
     button({ 'data-action': name }, () => others[name](anchor), icon(DRAWINGS[name]), say(name)));
 

@@ -15,7 +15,11 @@ import { warn } from './note.js';
 /** No longer text fits in a post, and its HTML could take seconds to convert. */
 const CONVERTED_LENGTH_MAX = 64 * 1024;
 
-/** @type {(target: EventTarget | null) => target is Field} Credentials must stay exactly as they are. */
+/**
+ * Credentials must stay exactly as they are.
+ * @param {EventTarget | null} target
+ * @returns {target is Field}
+ */
 const takesText = (target) =>
   (target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement)
   && ['text', 'search', 'textarea'].includes(target.type)

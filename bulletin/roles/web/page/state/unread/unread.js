@@ -425,7 +425,10 @@ export class Unread {
   /**
    * Whether the user must open the thread to read one of `mentions`. A team's channel itself shows first
    * posts, and replies with the user's name.
-   * @type {(name: string, seq: number, root?: number) => root is number}
+   * @param {string} name
+   * @param {number} seq
+   * @param {number} [root]
+   * @returns {root is number}
    */
   isOnlyInThread = (name, seq, root) => Boolean(root) && this.store.readsInThreads(name)
     && (this.store.isThreaded(name) || (seq !== root && !this.isNamed(name, seq)));

@@ -25,7 +25,10 @@ const COMMANDS = {
   unknown: 'bulletin doctor',
 };
 
-/** @type {(code: string) => code is keyof typeof COMMANDS} */
+/**
+ * @param {string} code
+ * @returns {code is keyof typeof COMMANDS}
+ */
 const isKnown = (code) => code in COMMANDS;
 
 /** @returns {Promise<Warning[] | undefined>} Undefined if the board cannot tell. */
