@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
 
-import './navigator.js';
 import { Refused, Unavailable, insist, read, write } from '../../../bulletin/roles/web/page/api/ask.js';
 
 // Each request starts a timer for its timeout, which would keep the process alive.

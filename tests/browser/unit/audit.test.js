@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-globalThis.navigator ??= { language: 'en' }; // Node.js has it from version 21
-const { describeEntry } = await import('../../../bulletin/roles/web/page/features/admin/audit.js');
+import { describeEntry } from '../../../bulletin/roles/web/page/features/admin/audit.js';
 
 const SHOWN = { user: (name) => `<${name}>`, channel: (name) => `#${name}` };
 const NOW = Date.now() / 1000;

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import './navigator.js';
 import { filterClasses, searchText } from '../../../bulletin/roles/web/page/model/class-filter.js';
 
 const filter = (titles, typed) => filterClasses(titles, typed, (title) => searchText([title, 'Ana Prado']));

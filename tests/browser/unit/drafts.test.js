@@ -203,7 +203,7 @@ test('the drafts of version 1.1 survive', () => {
 });
 
 test('a draft stays in its tab if the shared storage is blocked', () => {
-  const browser = Object.assign(new Browser(), { local }); // Node has no localStorage
+  const browser = Object.assign(new Browser(), { local }); // the test's `window` has no localStorage
   const { drafts, session } = browser.openTab();
   drafts.update(PLACE, { text: 'kept' });
   drafts.leave({ keepsWaiting: false });

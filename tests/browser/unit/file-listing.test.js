@@ -1,5 +1,3 @@
-import './navigator.js';
-
 import assert from 'node:assert/strict';
 import test from 'node:test';
 

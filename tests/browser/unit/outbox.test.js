@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { LOGGED_OUT, REFUSED, UNAVAILABLE, fakeBoard } from './board.js';
-import './navigator.js';
 
 Object.assign(globalThis,
   { window: {}, location: new URL('http://board/'), document: { cookie: '' }, addEventListener() {} });
@@ -141,7 +140,7 @@ test('a post that the board has never received can be withdrawn without doubt, b
   const { outbox } = openOn(t, { publish: LOGGED_OUT, login: LOGGED_OUT });
   for (const board of ['a', 'b', undefined]) outbox.add({ to: '#Área 1', text: `${board}`, board });
   await outbox.flush();
-  assert.equal(outbox.isVolatile, true); // Node has no localStorage
+  assert.equal(outbox.isVolatile, true); // the test's `window` has no localStorage
   const withdrawn = outbox.withdraw('a');
   assert.deepEqual(withdrawn.map(({ text, mayHaveArrived }) => [text, Boolean(mayHaveArrived)]), [['a', false], ['undefined', false]]);
   assert.deepEqual([outbox.discard(withdrawn[0]), outbox.withdraw('b').length, outbox.isVolatile], [false, 1, false]);

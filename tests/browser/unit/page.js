@@ -3,8 +3,6 @@
 // The names are awkward on purpose. The user is 'Zé Sá', and posts are by 'Zé Sá Jr', whose name begins alike.
 // The channel 'Área 1' ends like the board's name for a thread.
 
-import './navigator.js';
-
 Object.assign(globalThis, {
   window: {},
   isSecureContext: false,

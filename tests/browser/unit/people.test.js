@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import './navigator.js';
 import { complete } from '../../../bulletin/roles/web/page/basics/text.js';
 import { PeopleFinder } from '../../../bulletin/roles/web/page/model/names/finder.js';
 

@@ -4,8 +4,6 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import './navigator.js';
-
 Object.assign(globalThis, { window: {}, isSecureContext: false, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Store }, { Loader }, { Conversation }, { beforeReply }] = await Promise.all(

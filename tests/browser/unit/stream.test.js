@@ -4,8 +4,6 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import './navigator.js';
-
 const sources = [];
 const shared = [];
 Object.assign(globalThis, {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import './navigator.js';
 import { bestMatch, parseFilter } from '../../../bulletin/roles/web/page/features/sidebar/match.js';
 
 test('an exact name wins over a whole word, that over the beginning of a word, and that over the rest', () => {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import './navigator.js';
 import { Posts } from '../../../bulletin/roles/web/page/model/posts.js';
 import { backOff, retryDelay, retryNow } from '../../../bulletin/roles/web/page/api/backoff.js';
 import { coalesced } from '../../../bulletin/roles/web/page/basics/coalesced.js';

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import test from 'node:test';
 
-import './navigator.js';
 import { upload } from '../../../bulletin/roles/web/page/api/upload.js';
 
 const PIECE = 98304;

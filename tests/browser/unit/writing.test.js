@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 
-import './navigator.js';
 import { closedShortCode, expandShortCodes, suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
 import { excerpt } from '../../../bulletin/roles/web/page/model/formatting/plain.js';
 import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';

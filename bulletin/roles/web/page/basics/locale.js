@@ -17,7 +17,7 @@ export function languageTag(reported) {
 }
 
 /** The user's language and region, for numbers, times and sorting. */
-export const wanted = languageTag(globalThis.navigator?.language ?? '');
+export const wanted = languageTag(navigator.language ?? '');
 
 /**
  * Returns the user's own variant of a language, such as "es-MX" for "es", or else the language itself.
@@ -29,7 +29,7 @@ export const variantOf = (spoken, preferences) =>
 
 /** For dates in words: the language in which the web role has sent the page, with the user's region. */
 export const language =
-  variantOf(globalThis.document?.documentElement?.lang || 'en', globalThis.navigator?.languages ?? []);
+  variantOf(globalThis.document?.documentElement?.lang || 'en', navigator.languages ?? []);
 
 /** Sorts names as the user's language does, with "7B" before "10A". */
 export const collator = new Intl.Collator(wanted, { numeric: true });
