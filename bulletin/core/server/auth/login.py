@@ -181,8 +181,11 @@ class PasswordLogins:
         """With a link for guests, require a user's password before suggesting a name unlike the typed one."""
         if refusal.similar is None or imitates(login.user, refusal.similar):
             return
-        if guest_terms(board, invite_hash_for(login.invite, board)) is not None:
-            await self._require_password(request, _for_meant_account(request, login), board)
+        if guest_terms(board, invite_hash_for(login.invite, board)) is None:
+            return
+        if not board.settings.users.has_password(refusal.similar):
+            raise Refusal(Code.NAME_IN_USE, "user", Reason.NAME_NEEDS_RESET_LINK)
+        await self._require_password(request, _for_meant_account(request, login), board)
 
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
         """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.

@@ -175,6 +175,11 @@ class SightTests(GuestCase):
         ):
             self.assertEqual(suggestion(*login), ("nome_parecido", "student"))
 
+    def test_display_name_without_a_password_is_sent_to_an_administrator(self):
+        self.do("root", "set", setting="apelido", which="imported", value="Ivo Prado")
+        reply = self.ask("login", user="Ivo Prado", password="a new one", invite=JOIN_KEY, conferir=True)
+        self.assertEqual((reply["motivo"], reply.get("parecido")), ("nome_pede_link", None))
+
     def test_near_misses_suggest_nothing_hidden(self):
         for operation, fields in (
             ("message", {"to": "Bia", "message": "oi", "conferir": True}),
