@@ -165,10 +165,11 @@ class LockTests(SynchronousTestCase):
     """If one of these fails, run ``python -m tools.lock``."""
 
     def test_constraints_pin_every_requirement_of_the_image_and_the_linters(self):
-        pins = dict(line.split("==") for line in lock.CONSTRAINTS.read_text().splitlines()[1:])
-        for requirement in map(Requirement, lock.locked_requirements()):
+        lines = map(Requirement, lock.CONSTRAINTS.read_text().splitlines()[1:])
+        pins = {line.name: [bound.version for bound in line.specifier] for line in lines}
+        for requirement in map(Requirement, lock.locked_requirements("lint")):
             name = canonicalize_name(requirement.name)
-            is_pinned = name in pins and pins[name] in requirement.specifier
+            is_pinned = name in pins and all(version in requirement.specifier for version in pins[name])
             self.assertTrue(is_pinned, f"{requirement}: run python -m tools.lock")
 
     def test_npm_locks_are_current_and_name_no_registry(self):

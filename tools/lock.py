@@ -22,29 +22,39 @@ def find_in_dockerfile(pattern: str) -> str:
     return re.search(pattern, (ROOT / "Dockerfile").read_text())[1]
 
 
-def locked_requirements() -> list[str]:
-    """Return what the image needs to build and run the package, and the linters."""
+def locked_requirements(*more_extras: str) -> list[str]:
+    """Return what the image needs to build and run the package, and what these extras add."""
     config = ConfigParser()
     config.read(ROOT / "setup.cfg")
     extras = find_in_dockerfile(r"'\.\[(.+)\]'").split(",")
     lists = (
         config["options"]["install_requires"],
-        *(config["options.extras_require"][name] for name in (*extras, "lint")),
+        *(config["options.extras_require"][name] for name in (*extras, *more_extras)),
     )
     build = tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"]
     return build + [line for text in lists for line in text.splitlines() if line]
+
+
+def resolve(requirements: list[str]) -> dict[str, str]:
+    """Return the version of each package that pip would install."""
+    command = "install", "--quiet", "--dry-run", "--ignore-installed", "--report", "-"
+    report = json.loads(subprocess.check_output([sys.executable, "-m", "pip", *command, *requirements]))
+    packages = (each["metadata"] for each in report["install"])
+    return {canonicalize_name(each["name"]): each["version"] for each in packages}
 
 
 def renew_constraints() -> None:
     python = find_in_dockerfile(r"FROM python:(\d+\.\d+)")
     if sys.platform != "linux" or not sys.version.startswith(f"{python}."):
         sys.exit(f"pip resolves for the running Python. Run this with the image's: Python {python} on Linux.")
-    resolve = "install", "--quiet", "--dry-run", "--ignore-installed", "--report", "-"
-    report = json.loads(
-        subprocess.check_output([sys.executable, "-m", "pip", *resolve, *locked_requirements()])
+    for_image, with_linters = resolve(locked_requirements()), resolve(locked_requirements("lint"))
+    # A linter may refuse a library's newest version. That must not hold back the image.
+    pins = sorted(
+        f"{name}=={version}"
+        if for_image.get(name, version) == version
+        else f"{name}>={version},<={for_image[name]}"
+        for name, version in with_linters.items()
     )
-    packages = (each["metadata"] for each in report["install"])
-    pins = sorted(f"{canonicalize_name(each['name'])}=={each['version']}" for each in packages)
     CONSTRAINTS.write_text("\n".join((HEADER, *pins, "")))
 
 
