@@ -1,6 +1,6 @@
 # One image for all roles; docker-compose.yml selects the role of each container.
 
-FROM python:3.13-slim AS build
+FROM python:3.15-slim AS build
 WORKDIR /src
 # Install the dependencies first, so that their layer stays cached when the source changes.
 COPY pyproject.toml setup.cfg constraints.txt ./
@@ -16,7 +16,7 @@ COPY twisted twisted
 RUN pip --python /opt/bulletin/bin/python install --no-cache-dir --no-deps --force-reinstall . \
     && /opt/bulletin/bin/twistd --help > /dev/null
 
-FROM python:3.13-slim
+FROM python:3.15-slim
 LABEL org.opencontainers.image.title="BulletInBoard" \
       org.opencontainers.image.description="A distributed bulletin board: replicated by Raft, spoken to through any ZeroMQ socket" \
       org.opencontainers.image.documentation="docs/operating/docker.md"

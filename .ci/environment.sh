@@ -10,8 +10,6 @@ can_install() { [ "$(id -u)" = 0 ] && command -v apt-get > /dev/null; }
 install_programs() { ! can_install || .ci/install-programs "$@"; }
 export GECKODRIVER_PREFIX=$scratch/geckodriver
 PATH=$PATH:$GECKODRIVER_PREFIX/bin
-# npm and Python's venv are needed before the other programs are ready.
-if wants lint quick slow; then install_programs lint; fi
 begin programs install_programs $selected
 root=$PWD
 
@@ -49,13 +47,11 @@ use_python() {
     PATH=$folder:$PATH
 }
 
-# The manual sends schools to Debian 12, whose Python 3.11.2 has bugs that later builds lack.
+# The other stages run on the Python of .python-version, which is the oldest that setup.cfg allows.
+image_version=$(sed -n 's/^FROM python:\(.*\)-slim$/\1/p' Dockerfile)
 tests_python() {
-    local python=python3
-    if grep -qsx VERSION_CODENAME=bookworm /etc/os-release && /usr/bin/python3 -c 'import ensurepip' 2> /dev/null; then
-        python=/usr/bin/python3
-    fi
-    command -v "${PYTHON:-$python}"
+    "${PYTHON:-python$image_version}" -c 'import sys; print(sys.executable)' 2> /dev/null \
+        || command -v "${PYTHON:-python3}"
 }
 tests_python > /dev/null || { echo "There is no program ${PYTHON:-python3}." >&2 && exit 2; }
 

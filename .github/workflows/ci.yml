@@ -23,8 +23,9 @@ jobs:
       fail-fast: false
       matrix:
         stage: [start, lint, simulation, quick, slow, tls, bare, fuzz]
-        python: ["3.11"]  # the oldest that setup.cfg allows
+        python: ["3.14"]  # the oldest that setup.cfg allows
         include:
+          - {stage: slow, python: "3.15", interpreter: python3}  # the image's
           - {stage: quick, python: "3", versions: newest, interpreter: python3}  # the tag 3 is the newest release
     # .ci/run installs Debian's packages. The fault tests create network namespaces, and orphan processes.
     container:
@@ -37,7 +38,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - name: Let root use the checkout
         run: git config --global --add safe.directory '*'
       - run: .ci/run ${{ matrix.stage }}
@@ -56,7 +57,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - name: Let root use the checkout
         run: sudo git config --global --add safe.directory '*'
       - run: sudo env "PATH=$PATH" .ci/run containers

@@ -35,7 +35,7 @@ HOST = "board.example.test"
 BACKUPS = "/var/backups/bulletin"
 TIMEOUT_SECONDS = 180
 
-TOOLS_IMAGE = b"""FROM python:3.11-slim
+TOOLS_IMAGE = b"""FROM python:3.15-slim-bookworm
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends caddy curl openssl pebble > /dev/null
 ENV XDG_DATA_HOME=/data XDG_CONFIG_HOME=/config
 """
