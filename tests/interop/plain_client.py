@@ -141,11 +141,13 @@ class PlainClient:
         """Send a request and return the reply. Retry on ``tente_em`` if an id makes the request idempotent."""
         fields = {} if fields is None else fields
         body = self.wire_format.pack(self.request(name, fields, **outer))
-        while True:
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while time.monotonic() < deadline:
             reply = self.call_raw(body)
             if "tente_em" not in reply.inner or not isinstance(fields, dict) or "id" not in fields:
                 return reply
             time.sleep(reply["tente_em"])
+        raise UnansweredError(f"still told to retry after {TIMEOUT_SECONDS} s: {reply.inner}")
 
     def close(self) -> None:
         self.socket.close()

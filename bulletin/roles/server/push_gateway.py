@@ -36,7 +36,7 @@ class WebPushGateway:
         return is_device_key(p256dh, auth)
 
     def translator(self, language: str) -> Callable[[str], str]:
-        return Language.choose([language]).translate
+        return Language.choose([language]).look_up
 
     def send(self, request: PushRequest, done: Callable[[PushResponse], object]) -> None:
         if self._sender is None:

@@ -268,7 +268,7 @@ class ServerRole(Role):
             mail=self._mail,
             fetch_keys=KeyFetcher(self.reactor, options["push-relay"]),
             suspended=suspended_seconds,
-            translator=lambda language: Language.choose([language]).translate,
+            translator=lambda language: Language.choose([language]).look_up,
         )
         self.warning_checks = WarningChecks(server, options["data"], self.etcd)
         server.warnings.find = self.warning_checks.for_administrators
