@@ -173,6 +173,7 @@ class FormattingTests(SynchronousTestCase):
                 "http://[::1]:80",
                 "www.ação.com.br",
                 "www.xn--bcher-kva.de",
+                "www.xn--a.org",
                 "www.مثال.إختبار",
             )
         }
@@ -182,7 +183,7 @@ class FormattingTests(SynchronousTestCase):
             *("main.py", "km/h", "np.pi/2", "t.ms/1000", "Node.js/Express", "ASP.NET/C#", "sr./sra."),
             *("src/a.com/b", "git@github.com/a", "ftp://a.org/b", "my_site.com/a", "ação.com/a"),
             *("www.2", "www.a.0x1f", "www.a.org:65536", "www.a%41.org", "http://192.168.0.256/a"),
-            *("www.مريمword.org", "www.٣", "www.a\u200db.org", "http://[42]/a", "www.xn--a.org", "www.a.²"),
+            *("www.مريمword.org", "www.٣", "www.a\u200db.org", "http://[42]/a", "www.é.xn--a.org", "www.a.²"),
             "http://192.168.0.010/",  # A browser would read the last number as octal.
             *("`self.net/total`", "```\nimport a.com/b\n```"),
         ):

@@ -164,6 +164,8 @@ def _is_decodable(host: str) -> bool:
     try:
         if host.startswith("["):
             IPv6Address(host[1:-1])
+        if host.isascii():  # Browsers pass such a name to DNS without decoding it.
+            return True
         names = [part[4:].encode().decode("punycode") for part in host.split(".") if part.startswith("xn--")]
     except ValueError:
         return False
