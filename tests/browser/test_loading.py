@@ -1,5 +1,8 @@
 """The page starts although a request for one of its files has failed, and can be installed as an app."""
 
+from selenium.webdriver.common.action_chains import ActionChains
+from selenium.webdriver.common.keys import Keys
+
 from tests.browser.base import BrowserCase
 from tests.browser.stand_ins import COUNT_LOADS
 
@@ -55,6 +58,24 @@ class LoadingTests(BrowserCase):
         ana.run("release()")
         ana.find("#text")
         ana.expect(entry.is_displayed).to_be_true()
+
+    def test_topic_that_is_typed_while_its_dialog_loads_is_not_posted(self):
+        self.page.write("channel", channel="geral")
+        ana = self.person("ana")
+        ana.log_in()
+        command = ana.driver.execute_cdp_cmd
+        command("Network.enable", {})
+        command("Network.setBypassServiceWorker", {"bypass": True})
+        command("Fetch.enable", {"patterns": [{"urlPattern": "*.channels.settings.*"}]})  # holds the download
+        ana.find("#topic").click()
+        ActionChains(ana.driver).send_keys("Provas", Keys.ENTER).perform()
+        self.assertIsNone(ana.first_visible("#settings"))
+        command("Fetch.disable", {})
+        ana.find("#settings-topic").send_keys(Keys.ESCAPE)
+        ana.wait_until_gone("#settings")
+        ana.find("#text").send_keys("oi", Keys.ENTER)
+        posts = ana.wait_until(lambda: self.page.write("history", channel="geral")["messages"], "a post")
+        self.assertEqual([post["message"] for post in posts], ["oi"])
 
 
 class InstallationTests(BrowserCase):

@@ -348,7 +348,8 @@ function mockCache(t, ...paths) {
 test("the cache gets the page's new build in place of the old, but no error or login page", async (t) => {
   setUp(t);
   const [html, old] = ['<script src="assets/24-new/index.js">', ['assets/23-old/index.js', 'icon.svg']];
-  const current = ['icon.svg', 'assets/24-new/index.js', 'assets/24-new/index.features.voice.drafts.bundle.js', ''];
+  const lazy = ['voice.drafts', 'channels.settings'].map((name) => `index.features.${name}.bundle.js`);
+  const current = ['icon.svg', ...['index.js', ...lazy].map((name) => `assets/24-new/${name}`), ''];
   for (const [text, response, expected] of [
     [html, { ok: true }, current],
     [html, { ok: false }, old],

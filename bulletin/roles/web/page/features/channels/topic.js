@@ -41,7 +41,9 @@ export class Topic {
   /** Opens "About this channel", whose scripts are loaded at its first use. Returns whether it did. */
   async #openDialog() {
     const { channel } = this;
+    find('composer').inert = !this.dialog; // else a topic that is typed during the download would be posted
     const module = await orOfferReload(import('./settings.js'));
+    find('composer').inert = false;
     if (!module || channel !== this.channel) return false;
     this.dialog ??= new module.Settings(this, this.board);
     this.dialog.open();

@@ -4,7 +4,8 @@
 const PAGE = new URL('.', location.href).href;
 const SHELL = `page ${PAGE}`;
 const PICTURES = `pictures ${PAGE}`;
-const RECORDER_BUNDLE = 'index.features.voice.drafts.bundle.js'; // loaded on demand, also offline
+/** These are loaded on demand, also offline. */
+const LAZY_BUNDLES = ['index.features.voice.drafts.bundle.js', 'index.features.channels.settings.bundle.js'];
 
 /**
  * @type {(job: () => Promise<unknown>) => Promise<unknown>} Caches need HTTPS, and may be blocked or full.
@@ -18,8 +19,8 @@ export const cachePage = () => ifPossible(async () => {
   const [cache, response] = await Promise.all([caches.open(SHELL), fetch(PAGE)]);
   const assets = (await response.clone().text()).match(/assets\/[^"]+/g);
   if (!response.ok || response.redirected || !assets) return;
-  const recorder = [...assets[0].split('/', 2), RECORDER_BUNDLE].join('/');
-  const wanted = [...assets, recorder, 'icon.svg'].map((path) => PAGE + path);
+  const lazy = LAZY_BUNDLES.map((name) => [...assets[0].split('/', 2), name].join('/'));
+  const wanted = [...assets, ...lazy, 'icon.svg'].map((path) => PAGE + path);
   const stored = (await cache.keys()).map(({ url }) => url);
   await cache.addAll(wanted.filter((url) => !stored.includes(url)));
   await cache.put(PAGE, response);
