@@ -9,10 +9,9 @@ from pathlib import Path
 
 from tests.support.optional import MICROMAMBA, ROOT, WINE
 
-PYTHON_VERSION = "3.11"
-"""Later versions make WMI calls that Wine 8 lacks."""
+PYTHON_VERSION = "3.15"
 
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "bulletin-wine"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "bulletin-wine" / PYTHON_VERSION
 """Holds Python, the virtual environment and Wine's drive C: between runs."""
 
 SCRIPTS = CACHE / "venv/Scripts"
@@ -47,6 +46,7 @@ def install():
     if not python.exists():
         platform = ("--platform", "win-64", "--channel", "conda-forge")
         _run(MICROMAMBA.path, "create", "-y", "-p", python.parent, *platform, f"python={PYTHON_VERSION}")
+        (python.parent / "DLLs/_wmi.pyd").unlink()  # Wine 8 lacks its calls, and Python works without it.
     if not (SCRIPTS / "pip.exe").exists():
         _run(wine, python, "-m", "venv", windows_path(SCRIPTS.parent), env=environment())
     with tempfile.TemporaryDirectory() as wheels:
