@@ -18,6 +18,11 @@ HOLD_UNREAD = """
         return send(url, options);
     };
 """
+HAS_TABS_ON_ARRIVAL = """
+    location.hash = arguments[0];
+    await new Promise((resolve) => addEventListener('hashchange', resolve));
+    return document.getElementById('space-tabs').checkVisibility();
+"""
 
 
 class LoadingTests(BrowserCase):
@@ -58,6 +63,15 @@ class LoadingTests(BrowserCase):
         ana.run("release()")
         ana.find("#text")
         ana.expect(entry.is_displayed).to_be_true()
+
+    def test_tabs_of_a_space_come_and_go_with_its_channel(self):
+        self.page.write("channel", channel="geral")
+        token = self.page.write("login", user="dora", password="segredo")["token"]
+        self.page.write("create_space", user="dora", token=token, space="7A")
+        dora = self.person("dora")
+        dora.log_in_with_password("segredo", "/#geral")
+        dora.find("#spaces li")
+        self.assertEqual([dora.run(HAS_TABS_ON_ARRIVAL, place) for place in ("#7A", "#geral")], [True, False])
 
     def test_topic_that_is_typed_while_its_dialog_loads_is_not_posted(self):
         self.page.write("channel", channel="geral")

@@ -522,6 +522,7 @@ export class Chat {
       showHeading(board, conversation, this.composer);
       this.#start(post, resumed);
     } else if (name !== HOME) showMissing(name, board, () => this.route());
+    this.sidebar.tabs.show(this.conversation?.name); // drawn later, they would push the conversation down
     this.show();
   }
 
