@@ -170,7 +170,7 @@ GO = _program("go", "golang-go")
 NODE = Dependency(
     "node",
     "Node.js 26 or newer",
-    lambda: _succeeds("node", "-e", 'require("node:test")') and shutil.which("node"),
+    lambda: _succeeds("node", "-e", "assert(parseInt(process.versions.node) >= 26)") and shutil.which("node"),
 )
 NODE_ZEROMQ = Dependency(
     "node-zeromq",
