@@ -40,7 +40,7 @@ class Windows(System):
     """Windows, with PowerShell or the Command Prompt."""
 
     def uptime(self) -> float:
-        return time.monotonic()
+        return time.perf_counter()
 
     def stop_signals(self) -> Sequence[int]:
         return (signal.SIGINT, signal.SIGTERM, signal.SIGBREAK)  # type: ignore[attr-defined, unused-ignore]
