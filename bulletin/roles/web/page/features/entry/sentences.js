@@ -33,6 +33,7 @@ export const say = sentenceTable({
   nameHasPassword: 'The name {name} already has a password. If it is yours, type that password. Otherwise choose another name.',
   similarName: 'There is already someone called {name}. If that is you, type the name exactly like that. Otherwise choose another one.',
   notMe: 'Not me: log in as somebody else',
+  notMeHelp: 'Another login deletes the drafts and unsent posts in this browser.',
   // reset
   resetTitle: 'Choose a new password',
   resetHelp: 'It is for your account on {board}, and logs out all your other devices. Any bots of yours stop until you give them new tokens.',

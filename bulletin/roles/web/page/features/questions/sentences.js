@@ -28,7 +28,7 @@ export const say = teamSentenceTable({
   isAnswered: 'Answered',
   requeue: 'Keep waiting',
   isResolved: 'Resolved',
-  isWaiting: 'Waiting for an answer',
+  isWaiting: 'a question|Waiting for an answer',
   lacksReplies: 'There are newer replies. Connect to read them.',
   sendAs: 'Send and mark:',
   solved: 'That solved it',

@@ -10,7 +10,10 @@ export const say = sentenceTable({
   createsIdleGuests: 'New accounts are guests, who can read no channel until its owner adds them.',
   lastDayIs: 'The last day is {date}.',
   ssoMembers: 'Users admitted by single sign-on are members, and can read all public channels.',
-  invited: 'You are invited as a guest, and will be able to read: {channels}.',
+  invited: 'You are invited as a guest. With a new account, you will be able to read: {channels}.',
+  onlyNewAccounts: 'This invitation is for new accounts',
+  askToBeAdded: 'You are logged in as {user}, and can’t read these channels yet: {channels}. '
+    + 'Ask whoever invited you to add you.',
   // an invitation
   guests: 'Guests',
   invite: 'Invite a guest',
@@ -36,6 +39,7 @@ export const say = sentenceTable({
   makeGuestHelp: '{name} will keep only the channels and spaces to which they were added, '
     + 'and will see only the people there.',
   lostWebhooks: 'Their webhooks will be revoked: {names}.',
+  usableInvitation: 'They could still use an invitation with another account. To prevent that, revoke it.',
   makeMember: 'Make a member',
   makeMemberQuestion: 'Make {name} a member?',
   makeMemberHelp: '{name} will be able to read all public channels, including earlier posts, with no end date.',
