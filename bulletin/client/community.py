@@ -98,10 +98,12 @@ class CommunityOperations(ABC):
     async def make_guest(self, name: str, until: float | None = None) -> None:
         """Let a user read only the channels in which they have a role. This revokes their webhooks.
 
-        :param until: when their access ends, in seconds since the epoch. None removes an earlier end.
+        :param until: when their access ends, in seconds since the epoch.
+            None keeps an earlier end, and 0 removes it.
         """
         await self.set(GUEST, True, which=name)
-        await self.set(GUEST_UNTIL, until, which=name)
+        if until is not None:
+            await self.set(GUEST_UNTIL, until or None, which=name)
 
     async def make_member(self, name: str) -> None:
         """Let a guest read all public channels, without an end."""

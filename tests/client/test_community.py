@@ -32,9 +32,10 @@ class GroupTests(SynchronousTestCase):
         self.assertEqual([*await bia.channels()], ["projeto"])
         await ana.make_member("bia")
         self.assertEqual([*await bia.channels()], ["geral", "projeto"])
-        await ana.make_guest("bia", 8e9)
-        person = await ana.person("bia")
-        self.assertEqual((person.is_guest, person.guest_until), (True, 8e9))
+        for until, end in (8e9, 8e9), (None, 8e9), (0, 0):
+            await ana.make_guest("bia", until)
+            person = await ana.person("bia")
+            self.assertEqual((person.is_guest, person.guest_until), (True, end))
 
     async def run_class(self, core):
         core.configure("link", StoredLink("setup", "", "", 1e12), token_id(SETUP_KEY))

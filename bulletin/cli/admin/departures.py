@@ -128,10 +128,11 @@ async def dismiss_administrator(admin: Admin, name: str, *, keep_webhooks: bool)
 
 
 async def make_guest(admin: Admin, name: str) -> None:
-    """Demote a member. Name the webhooks that this revokes."""
+    """Demote a member. Name the webhooks that this revokes, and the invitations that it leaves usable."""
     preview = await _preview_removal(admin, [name])
     await send_request(admin, SetSetting("", GUEST, "", name, True))
     report_revoked(admin.show, preview.webhooks)
+    _warn_of_invitations(admin, preview)
 
 
 def _warn_of_invitations(admin: Admin, preview: RemovalPreview) -> None:

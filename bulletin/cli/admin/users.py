@@ -60,6 +60,13 @@ def new_secret() -> str:
     return b32encode(token_bytes(10)).decode().lower()
 
 
+def _parse_new_end(argument: str | None) -> float | None:
+    """Return a guest's new end. 0 removes the end, and None keeps it."""
+    if argument is None:
+        return None
+    return 0.0 if argument == "-" else parse_last_day(argument)
+
+
 def _parse_value(action: str | None, argument: str | None) -> Value:
     """Parse the argument of an action such as ``mute`` or ``admin`` into the setting's new value."""
     if action == "mute":
@@ -75,7 +82,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
             raise UsageError(N_("export needs the directory to write to"))
         return argument
     if action == "guest":
-        return None if argument is None else parse_last_day(argument)
+        return _parse_new_end(argument)
     if action in {"admin", "teacher"} and argument in {None, "no"}:
         return True if argument is None else None
     if argument is not None:
@@ -98,7 +105,10 @@ _ACTIONS: Final = (
     Action("teacher", N_("make the user a teacher, whose links create accounts; no undoes that"), ["[no]"]),
     Action(
         "guest",
-        N_("let the user read only the channels where they have a role, until the end of that day"),
+        N_(
+            "let the user read only the channels where they have a role, until the end of that day; "
+            "- removes the end date"
+        ),
         ["[YYYY-MM-DD]"],
     ),
     Action("member", N_("make a guest a member, who can read all public channels")),
@@ -163,6 +173,8 @@ async def users(
     columns, words = options.pop("columns") or {}, options.pop("map") or Words()
     if options["discard_evidence"] and action != "erase":
         raise UsageError(N_("--discard-evidence works only when you erase one user"))
+    if options["keep_webhooks"] and action == "guest":
+        raise UsageError(N_("a guest can't have webhooks. To revoke them, leave out --keep-webhooks"))
     if latest_space:
         if name or names_from:
             raise UsageError(N_("--latest-space only lists people. Use it alone"))
@@ -298,17 +310,21 @@ def _say_guest_channels(admin: Admin, channels: Sequence[str]) -> None:
         admin.show.say(N_("They are in no channel."))
 
 
-async def _set_guest(admin: Admin, name: str, until: Value, *, is_guest: bool) -> None:
+async def _set_guest(admin: Admin, name: str, new_end: Value, *, is_guest: bool) -> None:
+    until = None
     if not is_guest:
         await send_request(admin, SetSetting("", settings.GUEST, "", name, None))
         admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
     else:
         if not (await fetch_settings(admin, name))[settings.GUEST]:
             await departures.make_guest(admin, name)
-        await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, until))
+        if new_end is not None:
+            await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, new_end or None))
+        user = await _fetch_user(admin, name)
+        until = user.get("guest_until")
         admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
-        _say_guest_channels(admin, (await _fetch_user(admin, name)).get("channels", ()))
-        say_when_access_ends(admin.show, until if isinstance(until, float) else 0.0, admin.now().wall)
+        _say_guest_channels(admin, user.get("channels", ()))
+        say_when_access_ends(admin.show, until or 0.0, admin.now().wall)
     admin.show.record(user=name, guest=is_guest, guest_until=until)
 
 

@@ -166,7 +166,9 @@ class AdminCommandTests(LeaderCommandCase):
         self.assertEqual(
             [(each["guest"], each["guest_until"]) for each in self.admin("users")[1]], [(True, end)]
         )
-        self.admin("users", "eva", "guest")
+        self.assertEqual(self.admin("users", "eva", "guest")[1][0]["guest_until"], end)
+        self.assertEqual(self.admin("users", "eva")[1][0]["guest_until"], end)
+        self.admin("users", "eva", "guest", "-")
         self.assertIsNone(self.admin("users", "eva")[1][0]["guest_until"])
         self.assertEqual(self.admin("users", "eva")[1][0]["channels"], ["geral"])
         self.admin("users", "eva", "member")
@@ -179,8 +181,10 @@ class AdminCommandTests(LeaderCommandCase):
             "create_webhook", user="ana", token=token, channel="geral", name="alertas", key=key
         )
         self.admin("policy", "invite")
+        self.assertEqual(self.admin("users", "ana", "guest", "--keep-webhooks")[0], 2)
         self.admin("users", "ana", "guest")
         self.assertIn(b"alertas", self.err.getvalue())
+        self.assertIn(b"policy invite", self.err.getvalue(), "the code still creates members")
 
     def test_dismissal_names_the_webhooks_that_it_revokes(self):
         ana, bia = (
