@@ -64,6 +64,8 @@ class Resets:
 
     async def _issue(self, user: str) -> None:
         mail, outbox = self._mail, self._mail.require_on()
+        if mail.settings.guests.has_ended(user, mail.time()):  # The board would refuse the link.
+            return
         # Clicks during an outage of the mail server must not use up the day's links.
         if outbox.release((ResetOffer, user)) or next_link_expiry(mail.settings, user, mail.time()) is None:
             return

@@ -357,6 +357,13 @@ class EndTests(GuestCase):
         pushed = b" ".join(payload for _, payload in self.cluster.push_gateway.sent["phone"]).decode()
         self.assertEqual([text for text in ("hidden", "before", "after", "again") if text in pushed], mailed)
 
+    def test_no_reset_link_is_mailed_after_the_end(self):
+        self.add_address(self.tokens["eva"], "eva@school.invalid", resets=True)
+        for step, links in (lambda: self.skip_days(3), 0), (self.extend, 1):
+            step()
+            self.done("request_reset", which="eva")
+            self.assertEqual(len(self.mail.take()), links)
+
 
 class UnreadTests(GuestCase):
     def setUp(self):
