@@ -1,5 +1,6 @@
 """A lab with 30 channels shares its board with a course and a visitor."""
 
+import secrets
 import time
 from datetime import date, timedelta
 
@@ -87,12 +88,36 @@ class GuestTests(SchoolCase):
         student.wait_for_posts([SECRET])
         student.expect(lambda: student.run(STORED)).to_contain(SECRET)
         head.expect_text("#membership").to_contain("guest")
+        self.write("root", "create_link", kind="invite", key=secrets.token_urlsafe())
         click(head, "#membership")
+        head.expect_text("#question .caution").to_contain("invitation")
+        self.check_screen(head, "make-guest")
         head.confirm()
         student.expect_text("#nothing").to_contain("guest")
         student.expect(lambda: SECRET in student.run(STORED) + student.driver.page_source).to_equal(False)
         student.expect_all("#nothing button:not([hidden]), #channels a").to_be_absent()
         self.check_screen(student, "lost-channel")
+
+    def test_guest_who_opens_another_invitation_learns_which_channels_stay_closed(self):
+        def invitation(*channels):
+            key = secrets.token_urlsafe()
+            self.write("root", "create_link", kind="invite", key=key, guest=True, channels=channels)
+            return key
+
+        self.tokens["vera"] = None
+        self.write("vera", "login", password=PASSWORD, invite=invitation("project-01"))
+        link = f"/#invite={invitation('project-01', 'project-02')}"
+        visitor = self.person("vera", language="en", size=PHONE)
+        for needs_login in True, False:
+            visitor.open(link)
+            if needs_login:
+                log_in(visitor)
+            visitor.expect_text("#existing-guest").to_contain("project-02")
+            visitor.expect_text("#existing-guest").not_to_contain("project-01")
+            self.check_screen(visitor, "existing-guest")
+            click(visitor, "#existing-guest button")
+            visitor.expect(lambda: visitor.run("return location.hash")).to_equal("#project-01")
+            visitor.wait_for_channels()
 
     def test_visitor_gets_two_channels_then_a_third_until_the_last_day(self):
         head, last_day = self.head, date.today() + timedelta(weeks=6)

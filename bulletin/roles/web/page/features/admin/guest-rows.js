@@ -1,15 +1,25 @@
 // @ts-check
 // The administrators' rows that make a person a guest or a member, and set a guest's end.
 
+import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { admitsGuests } from '../../model/names/guests.js';
+import { isTeam } from '../../model/names/teachers.js';
 import { actionRow } from '../../widgets/action-row.js';
-import { fetchLostWebhooks } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
 import { shownName } from './people.js';
 import { hasEnded, lastDay, lastDayField } from '../../widgets/guests/dates.js';
 import { say } from '../../widgets/guests/sentences.js';
+
+/** @param {string} person Returns the warnings before they become a guest. */
+async function demotionCautions(person) {
+  const { webhooks, invitations, has_code: hasCode } = await read('preview_removal', { members: [person] });
+  const names = webhooks.map(({ name }) => name).join(', ');
+  // On a team's board, a space's link creates only guests.
+  const canReturn = hasCode || invitations.some(({ space }) => !space || !isTeam());
+  return [names && say('lostWebhooks', { names }), canReturn && say('usableInvitation')].filter(Boolean);
+}
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
@@ -25,12 +35,11 @@ export function guestRows(admin, current, channelsOf) {
     const person = current();
     const act = person.guest ? 'makeMember' : 'makeGuest';
     const values = { name: shownName(person) };
-    const webhooks = person.guest ? [] : await fetchLostWebhooks(board, person.name);
-    const names = webhooks.map(({ name }) => name).join(', ');
+    const cautions = person.guest ? [] : await demotionCautions(person.name);
     question({
       title: say(`${act}Question`, values),
       help: say(`${act}Help`, values),
-      details: names ? [element('p', { className: 'caution' }, say('lostWebhooks', { names }))] : [],
+      details: cautions.map((caution) => element('p', { className: 'caution' }, caution)),
       button: say(act),
       send: () => set('visitante', person.guest ? null : true),
       focusesCancel: true,
@@ -38,13 +47,13 @@ export function guestRows(admin, current, channelsOf) {
   }));
 
   const end = actionRow('guest-end', say('end'), () => {
-    const { field, read } = lastDayField(current().guest_until);
+    const { field, read: readEnd } = lastDayField(current().guest_until);
     question({
       title: say('end'),
       help: say('endHelp', { name: shownName(current()) }),
       details: [element('label', {}, say('lastDay'), field)],
       button: sayCommon('save'),
-      send: () => set('visitante_ate', read()),
+      send: () => set('visitante_ate', readEnd()),
     });
     field.focus();
   });

@@ -16,7 +16,8 @@ export function consequences(changes, { papel: roles = {}, guardar_dias: days },
     }
     if (setting !== 'privado') return [];
     if (!value) return say('becomesPublic');
-    const count = board.others().filter((user) => !Object.hasOwn(roles, user)).length;
+    const count = board.others()
+      .filter((user) => !Object.hasOwn(roles, user) && !board.profiles.get(user)?.guest).length;
     return [
       say('becomesPrivate', { count: board.directory.isComplete ? count : say('allOthers') }),
       ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')]),

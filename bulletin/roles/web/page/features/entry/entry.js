@@ -11,6 +11,10 @@ function openAsChannel({ channel }) {
   history.replaceState(null, '', address(`#${channel}`));
 }
 
+/** @type {(terms: Replies.GuestTerms | undefined, user: string) => Promise<void>} */
+const followGuestLink = async (terms, user) =>
+  terms && (await import('./guest.js')).enterAsGuest(terms, user);
+
 /**
  * Goes on to the link that was opened before a login through the provider, or pasted during a login.
  * @param {string} user
@@ -22,8 +26,10 @@ async function continueWithLink(user, link) {
   else if (link?.kind === 'join') {
     dropLink();
     await (await import('./screens.js')).explainDeadLink(link);
-  } else if (link?.kind === 'invite' && (await checkLink(link))?.teacher) {
-    await (await import('./teacher.js')).acceptInvitation(link.key, user);
+  } else if (link?.kind === 'invite') {
+    const invitation = await checkLink(link);
+    if (invitation?.teacher) await (await import('./teacher.js')).acceptInvitation(link.key, user);
+    else await followGuestLink(invitation?.guests, user);
   }
   return { user, isChecked: true, isReset: link?.kind === 'reset' };
 }
@@ -48,7 +54,10 @@ export async function identify(known, refused, arrived) {
   }
   if (valid?.teacher) return (await import('./teacher.js')).joinAsTeacher(link.key, known, refused);
   // Members open the invitation again to get to the board. It stays pending, in case the board refuses the known name.
-  if (link.kind === 'invite' && known) return withoutLink();
+  if (link.kind === 'invite' && known) {
+    await followGuestLink(valid?.guests, known);
+    return withoutLink();
+  }
 
   const screens = await import('./screens.js');
   if (!valid) {
@@ -65,5 +74,6 @@ export async function identify(known, refused, arrived) {
     invite: async () => login(refused, link.key,
       valid.guests && (await import('../../widgets/guests/terms.js')).greetGuest(valid.guests)),
   }[link.kind]();
+  await followGuestLink(valid.guests, user);
   return { user, isChecked: true, isReset: link.kind === 'reset' };
 }

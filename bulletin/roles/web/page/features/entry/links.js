@@ -66,7 +66,7 @@ export async function answerOrNull(operation, fields) {
 
 /**
  * Whether the link's address names a channel that the user may read.
- * @param {Link} link
+ * @param {Pick<Link, 'channel'>} link
  * @param {string} [user]
  */
 export const namesChannel = async ({ channel }, user) => Boolean(await answerOrNull('settings', { user, channel }));
