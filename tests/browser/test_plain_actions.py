@@ -4,7 +4,12 @@ from tests.browser.class_case import PASSWORD, ClassCase
 from tests.browser.gestures import click, fill
 from tests.browser.page_contents import card
 
-SMALL_PHONE, KEY = (360, 664), "k" * 22
+SMALL_PHONE, ABOVE_KEYBOARD, KEY = (360, 664), (360, 380), "k" * 22
+IS_ON_TOP = """
+    const node = document.querySelector(arguments[0]);
+    const { x, y, width, height } = node.getBoundingClientRect();
+    return node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+"""
 ROWS = """
     const buttons = [...document.querySelectorAll(`${arguments[0]} button`)].filter((each) => each.checkVisibility());
     return [buttons.length, new Set(buttons.map((each) => each.getBoundingClientRect().top)).size];
@@ -69,10 +74,11 @@ class ActionTests(ClassCase):
 
         marta.open("/#Calculo")
         click(marta, "#space-open", "#space-muted-delete")
-        fill(marta, "#space-muted-names", "bia,")
-        marta.find("#space-muted .chips li")
+        fill(marta, "#space-muted-names", "bia,jp,")
+        marta.find("#space-muted .chips li + li")
         click(marta, "#space-muted .add > button")
         marta.find("#question .danger")
+        self.assertEqual(self.act("marta", "settings")["settings"]["silenciado"]["jp"], mutes["jp"])
         self.assertFalse(self.act("marta", "history")["messages"][-1].get("deleted"))
         marta.confirm()
         marta.find("#space-muted-deleted:not(:empty)")
@@ -90,6 +96,16 @@ class ActionTests(ClassCase):
         self.assertNotIn("#", marta.find("#audit-log li").text)
         self.check_screen(marta, "audit-log")
 
+    def test_a_confirmation_shows_above_the_drawer(self):
+        marta = self.phone("marta")
+        click(marta, "#menu", "#all-read")
+        marta.confirm()
+        marta.find("#side.open")
+        marta.run(
+            "document.getElementById('conversation').inert = false"
+        )  # else the hit test skips the toast
+        marta.expect(lambda: marta.run(IS_ON_TOP, "#toast")).to_equal(True)
+
     def test_the_answers_of_a_banner_share_a_row(self):
         self.act("marta", "publish", message="Pode, sim.", reply=1)
         jp = self.phone("jp")
@@ -97,5 +113,8 @@ class ActionTests(ClassCase):
         self.check_one_row(jp, "#prompt", "did-it-answer")
         jp.find("#text").send_keys("Obrigado")
         self.check_one_row(jp, "#send-as", "send-as")
+        jp.set_viewport(*ABOVE_KEYBOARD)
+        jp.expect(lambda: jp.run(IS_ON_TOP, "#send-solved")).to_equal(True)
+        jp.set_viewport(*SMALL_PHONE)
         jp.open("/#geral")
         self.check_one_row(jp, "#notification-offer", "notification-offer")

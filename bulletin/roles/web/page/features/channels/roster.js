@@ -305,7 +305,7 @@ export class Roster {
     const { user } = this.view.board;
     const [deletes, value] = [this.deletion.box.checked, Number(this.#duration.value)];
     const users = await this.#sendChosen(channel, this.toMute, 1, ([which]) =>
-      write('set', { user, channel, setting: 'silenciado', which, value }));
+      write('set', { user, channel, setting: 'silenciado', which, value, only_higher: true }));
     if (!users.length || !deletes) return;
     this.deletion.box.checked = false;
     askToDeleteRecent(users.map(displayName).join(', '),

@@ -64,7 +64,8 @@ export function confirmAsKnownUser(screen) {
   const answer = showScreen({ ...screen, mayCancel: true, submit: async () => isKnownUser });
   const onclick = () => void (isKnownUser = false);
   find(screen.id)?.lastElementChild
-    ?.before(element('button', { id: 'not-me', className: 'plain', onclick }, say('notMe')));
+    ?.before(element('button', { id: 'not-me', className: 'plain', onclick }, say('notMe')),
+      element('p', { className: 'muted' }, say('notMeHelp')));
   return answer;
 }
 

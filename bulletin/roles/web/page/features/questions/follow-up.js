@@ -38,6 +38,11 @@ export class FollowUpOptions {
     this.#buttons.onpointerdown = (/** @type {Event} */ event) => event.preventDefault();
     find('answering')?.before(element('div', { id: 'follow-up' }, this.#note, this.#choice));
     find('field')?.after(this.#buttons);
+    // Above a phone's keyboard the column scrolls, and the browser keeps only the field in sight.
+    const sizes = new ResizeObserver(() => {
+      if (document.activeElement === find('text')) this.#buttons.scrollIntoView({ block: 'nearest' });
+    });
+    for (const each of [this.#buttons, find('conversation')]) sizes.observe(each);
   }
 
   /** @returns {Outcome} That of Enter. It never resolves, since the text may have become a follow-up. */
