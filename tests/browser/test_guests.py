@@ -119,6 +119,21 @@ class GuestTests(SchoolCase):
             visitor.expect(lambda: visitor.run("return location.hash")).to_equal("#project-01")
             visitor.wait_for_channels()
 
+    def test_removal_replaces_a_guests_invitation_with_one_of_the_same_terms(self):
+        head, key = self.head, secrets.token_urlsafe()
+        terms = {"channels": ["project-01"], "guest_until": int(time.time()) + 10**7}
+        old = self.write("root", "create_link", kind="invite", key=key, guest=True, **terms)
+        self.tokens["vera"] = None
+        self.write("vera", "login", password=PASSWORD, invite=key)
+        self.manage("vera", "#remove-person")
+        head.find("#replace-invitations:checked")
+        head.confirm()
+        head.expect_text("#new-invitations .share").to_contain("project-01")
+        self.check_screen(head, "new-guest-link")
+        (new,) = self.write("root", "links")["links"]
+        self.assertNotEqual(new["id"], old["link"])
+        self.assertEqual(new["guests"], old["guests"])
+
     def test_visitor_gets_two_channels_then_a_third_until_the_last_day(self):
         head, last_day = self.head, date.today() + timedelta(weeks=6)
         click(head, "#invite-shortcut")

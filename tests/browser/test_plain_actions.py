@@ -76,6 +76,7 @@ class ActionTests(ClassCase):
         click(marta, "#space-open", "#space-muted-delete")
         fill(marta, "#space-muted-names", "bia,jp,")
         marta.find("#space-muted .chips li + li")
+        self.check_screen(marta, "roster-mute")
         click(marta, "#space-muted .add > button")
         marta.find("#question .danger")
         self.assertEqual(self.act("marta", "settings")["settings"]["silenciado"]["jp"], mutes["jp"])

@@ -6,6 +6,8 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
+import attrs
+
 from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
@@ -128,11 +130,12 @@ async def dismiss_administrator(admin: Admin, name: str, *, keep_webhooks: bool)
 
 
 async def make_guest(admin: Admin, name: str) -> None:
-    """Demote a member. Name the webhooks that this revokes, and the invitations that it leaves usable."""
+    """Demote a member. Name the webhooks that this revokes, and the invitations that create members."""
     preview = await _preview_removal(admin, [name])
     await send_request(admin, SetSetting("", GUEST, "", name, True))
     report_revoked(admin.show, preview.webhooks)
-    _warn_of_invitations(admin, preview)
+    for_members = tuple(each for each in preview.invitations if each.guests is None)
+    _warn_of_invitations(admin, attrs.evolve(preview, invitations=for_members))
 
 
 def _warn_of_invitations(admin: Admin, preview: RemovalPreview) -> None:

@@ -266,10 +266,7 @@ async def _apply_action(
     await _warn_of_consequences(admin, name, action, value)
     match action:
         case "reset":
-            await issue_link(admin, LinkKind.RESET, user=name)
-            message = N_("Give this link only to {name}. It sets a new password once, and expires in a day.")
-            admin.show.notice(message, name=name)
-            admin.show.notice(N_("Once it is used, their bots stop until they get new tokens."))
+            await _issue_reset_link(admin, name, user.get("guest_until"))
             return
         case "password":
             await _set_random_password(admin, name)
@@ -292,6 +289,15 @@ async def _apply_action(
     _print_users(admin, [user])
     if "channels" in user:
         _say_guest_channels(admin, user["channels"])
+
+
+async def _issue_reset_link(admin: Admin, name: str, guest_until: float | None) -> None:
+    await issue_link(admin, LinkKind.RESET, user=name)
+    message = N_("Give this link only to {name}. It sets a new password once, and expires in a day.")
+    admin.show.notice(message, name=name)
+    admin.show.notice(N_("Once it is used, their bots stop until they get new tokens."))
+    if guest_until and guest_until <= admin.now().wall:
+        admin.show.notice(N_("Their access has ended. For the link to work, set a later date."))
 
 
 async def _store_action(admin: Admin, name: str, action: str, value: Value, *, keep_webhooks: bool) -> None:

@@ -155,7 +155,7 @@ class GuestTerms:
     sso_members: Annotated[bool, Field("sso_members", FLAG, default=False)] = False
 
 
-_GUEST_TERMS: Final = Field("guests", object_of(GuestTerms), None, pack=to_fields)
+GUEST_TERMS: Final = Field("guests", object_of(GuestTerms), None, pack=to_fields)
 
 
 def guest_terms(board: BoardState, link_id: str) -> GuestTerms | None:
@@ -182,7 +182,7 @@ class LinkCreated(Reply):
 
     id: Annotated[str, Field("link", validation.name)]
     days_behind: Annotated[int, Field("days_behind", Integer(0, CLOCK_MAX), 0)] = 0
-    guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
+    guests: Annotated[GuestTerms | None, GUEST_TERMS] = None
 
 
 @value
@@ -211,7 +211,7 @@ class LinkChecked(Reply):
     takes_settings: Annotated[bool, Field("takes_settings", FLAG, default=False)] = False
     accounts: Annotated[tuple[str, ...], Field("accounts", list_of(validation.name), ())] = ()
     account_count: Annotated[int, Field("account_count", Integer(0, CLOCK_MAX), 0)] = 0
-    guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
+    guests: Annotated[GuestTerms | None, GUEST_TERMS] = None
 
 
 @value
@@ -231,7 +231,7 @@ class Link:
     uses: Annotated[int, Field("usos uses", _COUNT, 0)] = 0
     creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
     for_teacher: Annotated[bool, _FOR_TEACHER] = False
-    guests: Annotated[GuestTerms | None, _GUEST_TERMS] = None
+    guests: Annotated[GuestTerms | None, GUEST_TERMS] = None
     heir: Annotated[str, Field("heir", validation.name, "")] = ""
 
 

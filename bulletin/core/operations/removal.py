@@ -5,7 +5,7 @@ from typing import Annotated
 from bulletin.core.board.settings import ROLE, RULES
 from bulletin.core.board.text import validation
 from bulletin.core.operations import budgets
-from bulletin.core.operations.people_replies import objects_field
+from bulletin.core.operations.people_replies import GUEST_TERMS, GuestTerms, objects_field
 from bulletin.core.operations.replies import MORE, Reply, Webhook
 from bulletin.core.operations.request_fields import OPTIONAL_CHANNEL, OPTIONAL_USER
 from bulletin.core.operations.table import Query, operation
@@ -19,12 +19,14 @@ class UsableInvitation:
 
     :param space: the space that it joins, or empty for an invitation to the board.
     :param title: the title or name of that space.
+    :param guests: the terms of the guests that it creates, or None if it creates members.
     """
 
     id: Annotated[str, Field("id", string)]
     space: Annotated[str, Field("space", validation.name, "", always=True)]
     title: Annotated[str, Field("title", string, "", always=True)]
     expires: Annotated[float, Field("expires", Real(-1e18, 1e18))]
+    guests: Annotated[GuestTerms | None, GUEST_TERMS] = None
 
 
 @value

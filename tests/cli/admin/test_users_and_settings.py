@@ -168,6 +168,12 @@ class AdminCommandTests(LeaderCommandCase):
         )
         self.assertEqual(self.admin("users", "eva", "guest")[1][0]["guest_until"], end)
         self.assertEqual(self.admin("users", "eva")[1][0]["guest_until"], end)
+        warnings = []
+        for last_day in "2099-03-01", "2001-03-01":
+            self.admin("users", "eva", "guest", last_day)
+            self.admin("users", "eva", "reset")
+            warnings.append(self.err.getvalue().count(b"\n"))
+        self.assertEqual(warnings[1], warnings[0] + 1, "the link of an ended guest would be refused")
         self.admin("users", "eva", "guest", "-")
         self.assertIsNone(self.admin("users", "eva")[1][0]["guest_until"])
         self.assertEqual(self.admin("users", "eva")[1][0]["channels"], ["geral"])

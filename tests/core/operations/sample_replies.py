@@ -33,6 +33,7 @@ from bulletin.core.operations.mail import MailState, MailStatus
 from bulletin.core.operations.people_replies import (
     About,
     GroupOpened,
+    GuestTerms,
     Link,
     LinkChecked,
     LinkCreated,
@@ -149,7 +150,7 @@ EXAMPLES = {
     ContactPreview: ContactPreview(2, (Unsupervised("7a", "7º A", True, 30, True, False, True),)),
     RemovalPreview: RemovalPreview(
         (Webhook("0a", "geral", "ci", "bia", 1.0),),
-        (UsableInvitation("0b", "7a", "7º A", 2.0),),
+        (UsableInvitation("0b", "7a", "7º A", 2.0, GuestTerms(("7a",), 3.0)),),
         has_code=True,
     ),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),

@@ -19,6 +19,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
+from bulletin.core.operations.people_replies import guest_terms
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview, UsableInvitation
 from bulletin.core.operations.replies import Webhook
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
@@ -48,7 +49,7 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
         places = sorted({place for user in people for place in webhooks_lost_by(settings, user, "")})
     webhooks = describe_webhooks(settings, places[:LISTED_MAX])
     leaves_board = not (channel or role)
-    invitations = list(_usable_invitations(settings, people, request.time)) if leaves_board else []
+    invitations = list(_usable_invitations(board, people, request.time)) if leaves_board else []
     has_code = leaves_board and settings.policy == INVITE_ONLY and settings.get(INVITE) is not None
     more = max(len(places), len(invitations)) > LISTED_MAX
     return RemovalPreview(webhooks, tuple(invitations[:LISTED_MAX]), has_code, more)
@@ -67,12 +68,13 @@ def describe_webhooks(settings: BoardSettings, places: Iterable[tuple[str, str]]
 
 
 def _usable_invitations(
-    settings: BoardSettings, people: AbstractSet[str], time: float
+    board: StateMachine, people: AbstractSet[str], time: float
 ) -> Iterator[UsableInvitation]:
     """Yield the board's invitations, and the links of the spaces that these people are or were in.
 
     Their own links end with the removal. A teacher's invitation was sent to one other person.
     """
+    settings = board.settings
     for id_ in sorted(settings.get_all(LINK)) if settings.policy == INVITE_ONLY else ():
         link = find_link(settings, id_, time)
         if (
@@ -81,11 +83,12 @@ def _usable_invitations(
             and link.creator not in people
             and not is_for_teacher(settings, id_)
         ):
-            yield UsableInvitation(id_, "", "", link.expires_at)
+            yield UsableInvitation(id_, "", "", link.expires_at, guest_terms(board, id_))
     spaces = {space for user in people for space in settings.roles.rosters[user]}
     spaces.update(space for user in people for space in settings.spaces.barring[user])
     for space in sorted(spaces):
         for id_ in sorted(settings.get_all(JOIN_LINK, space)):
             join = find_join_link(settings, id_, time)
             if join and join.creator not in people and join.creates_accounts(settings):
-                yield UsableInvitation(id_, space, settings.spaces.space_label(space), join.expires_at)
+                title = settings.spaces.space_label(space)
+                yield UsableInvitation(id_, space, title, join.expires_at, guest_terms(board, id_))

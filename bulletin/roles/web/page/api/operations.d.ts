@@ -1814,6 +1814,7 @@ declare namespace Replies {
     space: string;
     title: string;
     expires: number;
+    guests?: GuestTerms;
   }
   interface UserData {
     entries?: Record<string, unknown>[];

@@ -5,7 +5,6 @@ import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { admitsGuests } from '../../model/names/guests.js';
-import { isTeam } from '../../model/names/teachers.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { question } from '../../widgets/question.js';
 import { shownName } from './people.js';
@@ -16,8 +15,7 @@ import { say } from '../../widgets/guests/sentences.js';
 async function demotionCautions(person) {
   const { webhooks, invitations, has_code: hasCode } = await read('preview_removal', { members: [person] });
   const names = webhooks.map(({ name }) => name).join(', ');
-  // On a team's board, a space's link creates only guests.
-  const canReturn = hasCode || invitations.some(({ space }) => !space || !isTeam());
+  const canReturn = hasCode || invitations.some(({ guests }) => !guests);
   return [names && say('lostWebhooks', { names }), canReturn && say('usableInvitation')].filter(Boolean);
 }
 

@@ -22,6 +22,7 @@ import { question } from '../../widgets/question.js';
 import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
 import { removeFromSpace, rosterTitle, staffWarning } from '../../widgets/space-buttons.js';
 import { say as sayOfModeration } from '../person/moderation.js';
+import { say as sayOfReports } from '../reports/sentences.js';
 import { attempt, onSubmit } from './forms.js';
 import { say as sayOfChannels } from './sentences.js';
 
@@ -47,6 +48,7 @@ export class Roster {
   #note = element('p', { className: 'muted', role: 'status' });
   #duration = element('select', { 'aria-label': say('howLong') },
     ...MUTE_SECONDS.map(([name, value]) => element('option', { value }, say(name))));
+  #longerStays = element('p', { className: 'muted' }, sayOfReports('longerStays'));
   #isExpanded = false;
 
   /**
@@ -82,7 +84,7 @@ export class Roster {
       element('h3', {}, say('muted')), element('ul', { className: 'rows' }),
       element('div', { className: 'add' },
         this.toMute.element, this.deletion.label, this.#duration, element('button', {}, say('mute'))),
-      element('p', { className: 'error', role: 'alert' }), this.deleted);
+      this.#longerStays, element('p', { className: 'error', role: 'alert' }), this.deleted);
     this.forms = [this.members, this.muted];
     onSubmit(this.members, view, (channel) => this.#add(channel));
     onSubmit(this.muted, view, (channel) => this.#mute(channel));
@@ -116,6 +118,7 @@ export class Roster {
     const muted = byDisplayName(Object.keys(until).filter((user) => until[user] > Date.now() / 1000));
     this.muted.hidden = !moderates && !muted.length;
     this.muted.querySelector('.add').hidden = !moderates;
+    this.#longerStays.hidden = !moderates || !muted.length || !board.supports('LONGER_MUTES_KEPT');
     this.deletion.label.hidden = !board.settings.administrador;
     this.#fill(this.muted, muted, (user) => until[user], (user) => this.#mutedRow(user, until[user]));
   }
