@@ -21,6 +21,22 @@ RESIZE_LIST_AND_READ = """
     }
 """
 
+# On a slow phone, Home's copies of the posts come before the board's answer, and a bar before the next frame.
+HOLD_HISTORY_AND_FRAMES = """
+    const [send, request] = [fetch, requestAnimationFrame];
+    const [answers, frames] = [Promise.withResolvers(), Promise.withResolvers()];
+    window.fetch = async (url, options) => {
+        if (String(url).includes('history')) await answers.promise;
+        return send(url, options);
+    };
+    window.requestAnimationFrame = (callback) => void frames.promise.then(() => request(callback));
+    window.release = async () => {
+        frames.resolve();
+        for (let count = 0; count < 3; count += 1) await new Promise(request);
+        answers.resolve();
+    };
+"""
+
 SEND_COPIES_AND_UNTICK = """
     document.getElementById('copies-send').click();
     document.querySelector(`#copies [value=${arguments[0]}]`).click();
@@ -233,6 +249,20 @@ class HomeTests(BrowserCase):
         pupil.find("#home[aria-busy=false]")
         pupil.expect_text(ANNOUNCED).to_contain("Antigo")
         pupil.expect_text("#home").not_to_contain("Novo\n")
+
+    def test_a_bar_does_not_push_a_linked_announcement_off_a_slow_phone(self):
+        self.create_class("fis")
+        for text in "Antigo" + "\nlinha" * 40, "@todos Novo":
+            self.act("marta", "publish", channel="fis", message=text)
+        pupil = self.person("bia", size=PHONE)
+        pupil.log_in_with_password(PASSWORD)
+        pupil.find(ANNOUNCED)
+        pupil.wait_until_idle()
+        pupil.run(HOLD_HISTORY_AND_FRAMES + "arguments[0].click()", pupil.find(ANNOUNCED))
+        pupil.find("#newest.up:not([hidden])")
+        pupil.run("await release()")
+        pupil.wait_until_idle()
+        pupil.expect(lambda: pupil.driver.title[:3]).to_equal("(1)")
 
     def test_a_teacher_sees_a_report_and_sends_an_announcement_to_her_other_classes(self):
         for name in "abcd":

@@ -143,9 +143,10 @@ export class Log {
     for (const old of this.list.querySelectorAll('.found')) old.classList.remove('found');
     const post = this.#posts().find((child) => child.dataset.key === key || child.collapsed?.includes(key));
     if (!post) return;
-    this.following = false;
     post.querySelector('.table mark')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     this.scroller.scrollTop += this.#top(post) - this.height() / 4;
+    // The scroll event would tell this only with the next frame. By then, a bar may have pushed the post out.
+    this.following = this.above() > 0 && this.below() < 1;
     post.classList.add('found');
     post.focus({ preventScroll: true });
   }
