@@ -650,7 +650,7 @@ export class Chat {
       notice(this.problem || state, Boolean(this.problem));
       find('unreachable').hidden = !offline || !find('composer').hidden || this.home.isOpen;
       this.home.show(offline, this.problem);
-      if (this.home.isOpen) this.home.offer(this.#offeredUnread(), (next) => this.#goToUnread(next));
+      if (this.home.isOpen) this.home.offer(isTeam() && this.#offeredUnread(), (next) => this.#goToUnread(next));
       if (!conversation) return;
       const { chain, isThreaded } = conversation;
       this.threads.show(chain?.first);
