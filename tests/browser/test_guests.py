@@ -181,6 +181,7 @@ class GuestTests(SchoolCase):
         head.expect_value("#guest-until").to_equal(last_day.isoformat())
         self.check_screen(head, "end-date")
         head.confirm()
+        head.wait_until_gone("#question[open]")  # or its date could overwrite the next one
         self.write("root", "set", setting="visitante_ate", which="vera", value=int(time.time()) - 1)
         visitor.expect_text("#login-problem").to_contain("guest has ended")
         visitor.expect(lambda: visitor.run(STORED)).not_to_contain("Thank you")

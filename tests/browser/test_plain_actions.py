@@ -10,6 +10,12 @@ IS_ON_TOP = """
     const { x, y, width, height } = node.getBoundingClientRect();
     return node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
 """
+# One script, because the confirmation soon goes. A hit test skips whatever is inert.
+CONFIRM_UNDER_DRAWER = """
+    document.querySelector('#question footer button:not(.plain)').click();
+    await new Promise((resolve) => setTimeout(resolve));
+    document.getElementById('conversation').inert = false;
+"""
 ROWS = """
     const buttons = [...document.querySelectorAll(`${arguments[0]} button`)].filter((each) => each.checkVisibility());
     return [buttons.length, new Set(buttons.map((each) => each.getBoundingClientRect().top)).size];
@@ -100,12 +106,9 @@ class ActionTests(ClassCase):
     def test_a_confirmation_shows_above_the_drawer(self):
         marta = self.phone("marta")
         click(marta, "#menu", "#all-read")
-        marta.confirm()
+        marta.find("#question[open]")
+        self.assertTrue(marta.run(CONFIRM_UNDER_DRAWER + IS_ON_TOP, "#toast"))
         marta.find("#side.open")
-        marta.run(
-            "document.getElementById('conversation').inert = false"
-        )  # else the hit test skips the toast
-        marta.expect(lambda: marta.run(IS_ON_TOP, "#toast")).to_equal(True)
 
     def test_the_answers_of_a_banner_share_a_row(self):
         self.act("marta", "publish", message="Pode, sim.", reply=1)
