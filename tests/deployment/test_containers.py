@@ -214,7 +214,6 @@ class BoardTests(ContainerCase):
         self.assertRegex(link, r"http://web:5559/#setup=\S+")
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
         self.sh(with_retries(doctor))  # the last heartbeats may be from before the election
-        self.check_push()
         self.assertEqual(json.loads(self.http_get("api/settings"))["settings"]["pagina"], "http://web:5559")
 
         # Docker restarts a server that crashes.
@@ -229,6 +228,10 @@ class BoardTests(ContainerCase):
         until(lambda: advice in self.sh(f"{doctor} || true"), "the doctor names the container", every=0.5)
         self.sh(advice)
         self.sh(with_retries(doctor))
+
+        # This must follow the doctor's checks. If the leader stalls, the broker repeats the request.
+        # The second push then finds the probe's service gone, which the doctor reports for an hour.
+        self.check_push()
 
         board = ComposeBoard(self.sh)
         with board.posting():
