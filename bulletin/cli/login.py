@@ -137,9 +137,10 @@ class LoginPrompt:
             else:
                 if has_password:
                     return await self._change_password(password) if change else result
-                prompter.report_progress(
-                    N_("A password is now set for {user}."), user=escape_controls(board.user)
-                )
+                if not (invite and result.existing):  # Otherwise the password may be the one that it had.
+                    prompter.report_progress(
+                        N_("A password is now set for {user}."), user=escape_controls(board.user)
+                    )
                 return result
         return None
 

@@ -48,3 +48,14 @@ class PromptTests(CoreCommandTestCase):
         )
         self.assertTrue(self.board.has_password("ana", GOOD))
         self.type(OTHER, "", GOOD)
+
+    def test_invitation_does_not_claim_to_set_an_existing_accounts_password(self):
+        self.board.configure("politica", "convite")
+        self.board.configure("link", StoredLink("invite", "", "", 1e12), token_id(KEY))
+        notices = []
+        for _account in "new", "existing":
+            self.type(GOOD, GOOD, options=["--invite", KEY])
+            notices.append(
+                [line for line in self.screen.stderr_lines if "password" in line and "ana" in line]
+            )
+        self.assertEqual([len(each) for each in notices], [1, 0])
