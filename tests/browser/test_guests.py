@@ -119,6 +119,23 @@ class GuestTests(SchoolCase):
             visitor.expect(lambda: visitor.run("return location.hash")).to_equal("#project-01")
             visitor.wait_for_channels()
 
+    def test_guest_without_channels_learns_why_and_that_a_members_invitation_changes_nothing(self):
+        guests, members = secrets.token_urlsafe(), secrets.token_urlsafe()
+        self.write("root", "create_link", kind="invite", key=guests, guest=True)
+        self.write("root", "create_link", kind="invite", key=members)
+        self.tokens["vera"] = None
+        self.write("vera", "login", password=PASSWORD, invite=guests)
+        visitor = self.person("vera", language="en", size=PHONE)
+        visitor.open(f"/#invite={members}")
+        log_in(visitor)
+        visitor.expect_text("#existing-guest").to_contain("member")
+        self.check_screen(visitor, "stays-guest")
+        click(visitor, "#existing-guest button")
+        visitor.expect_text("#home .empty").to_contain("guest")
+        self.check_screen(visitor, "idle-guest")
+        self.write("root", "set", channel="general", setting="papel", which="vera", value="membro")
+        visitor.expect_text("#home .empty").not_to_contain("guest")
+
     def test_removal_replaces_a_guests_invitation_with_one_of_the_same_terms(self):
         head, key = self.head, secrets.token_urlsafe()
         terms = {"channels": ["project-01"], "guest_until": int(time.time()) + 10**7}

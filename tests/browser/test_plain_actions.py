@@ -14,7 +14,6 @@ IS_ON_TOP = """
 CONFIRM_UNDER_DRAWER = """
     document.querySelector('#question footer button:not(.plain)').click();
     await new Promise((resolve) => setTimeout(resolve));
-    document.getElementById('conversation').inert = false;
 """
 ROWS = """
     const buttons = [...document.querySelectorAll(`${arguments[0]} button`)].filter((each) => each.checkVisibility());

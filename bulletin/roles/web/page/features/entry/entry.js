@@ -2,7 +2,7 @@
 // Finds out who uses the page: by a setup or reset link, from an earlier visit, or by the login form.
 
 import { address } from '../../basics/address.js';
-import { checkLink, dropLink, namesChannel, takeLink } from './links.js';
+import { answerOrNull, checkLink, dropLink, namesChannel, takeLink } from './links.js';
 import { login } from './login.js';
 
 /** @param {import('./links.js').Link} link */
@@ -11,9 +11,15 @@ function openAsChannel({ channel }) {
   history.replaceState(null, '', address(`#${channel}`));
 }
 
-/** @type {(terms: Replies.GuestTerms | undefined, user: string) => Promise<void>} */
-const followGuestLink = async (terms, user) =>
-  terms && (await import('./guest.js')).enterAsGuest(terms, user);
+/**
+ * @param {Awaited<ReturnType<typeof checkLink>>} link
+ * @param {string} user
+ */
+async function followIfGuest(link, user) {
+  if (link?.kind !== 'invite') return;
+  const reply = await answerOrNull('settings', { user, mine: true });
+  if (reply?.settings?.visitante) await (await import('./guest.js')).enterAsGuest(link.guests, user);
+}
 
 /**
  * Goes on to the link that was opened before a login through the provider, or pasted during a login.
@@ -29,7 +35,7 @@ async function continueWithLink(user, link) {
   } else if (link?.kind === 'invite') {
     const invitation = await checkLink(link);
     if (invitation?.teacher) await (await import('./teacher.js')).acceptInvitation(link.key, user);
-    else await followGuestLink(invitation?.guests, user);
+    else await followIfGuest(invitation, user);
   }
   return { user, isChecked: true, isReset: link?.kind === 'reset' };
 }
@@ -55,7 +61,7 @@ export async function identify(known, refused, arrived) {
   if (valid?.teacher) return (await import('./teacher.js')).joinAsTeacher(link.key, known, refused);
   // Members open the invitation again to get to the board. It stays pending, in case the board refuses the known name.
   if (link.kind === 'invite' && known) {
-    await followGuestLink(valid?.guests, known);
+    await followIfGuest(valid, known);
     return withoutLink();
   }
 
@@ -74,6 +80,6 @@ export async function identify(known, refused, arrived) {
     invite: async () => login(refused, link.key,
       valid.guests && (await import('../../widgets/guests/terms.js')).greetGuest(valid.guests)),
   }[link.kind]();
-  await followGuestLink(valid.guests, user);
+  await followIfGuest(valid, user);
   return { user, isChecked: true, isReset: link.kind === 'reset' };
 }

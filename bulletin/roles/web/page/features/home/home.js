@@ -10,6 +10,8 @@ import { newCount, showCount } from '../../widgets/count.js';
 import { CHECK } from '../../widgets/drawings.js';
 import { reason } from '../../widgets/question.js';
 import { orOfferReload } from '../../widgets/lazy.js';
+import { placeToast } from '../../widgets/toast.js';
+import { say as sayOfChannels } from '../channels/sentences.js';
 import { LaterLinks } from '../later/links.js';
 import { say as sayOfReports } from '../reports/notice.js';
 import { isUnread } from '../sidebar/next-unread.js';
@@ -31,8 +33,9 @@ export class Home {
   #status = element('span', { role: 'status' });
   #refresh = element('button', { type: 'button', className: 'plain' }, say('refresh'));
   #notice = element('p', { id: 'home-notice', hidden: true }, this.#status, this.#refresh);
+  #emptyHelp = element('p', { className: 'muted' });
   #empty = element('div', { className: 'empty', hidden: true },
-    icon(CHECK), element('h2', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
+    icon(CHECK), element('h2', {}, say('empty')), this.#emptyHelp);
   #unfold = element('button', { type: 'button', id: 'home-anonymous', className: 'plain' }, say('anonymous'));
   #columns = element('div', { className: 'columns' });
   #next = element('button', { type: 'button', id: 'home-next', hidden: true });
@@ -96,7 +99,7 @@ export class Home {
     this.state.navigated(isOpen);
     this.#node.hidden = !isOpen;
     part('home-open').toggleAttribute('aria-current', isOpen);
-    part(isOpen ? 'conversation' : 'composer').append(part('toast')); // Home hides the composer
+    placeToast();
     this.#toggleAdminPanel();
     if (!isOpen) return;
     part('home-open').setAttribute('aria-current', 'page');
@@ -193,6 +196,9 @@ export class Home {
     const isFilled = [...this.#columns.children].map((each) => each.querySelector('section:not([hidden])'));
     this.#columns.classList.toggle('three', isFilled.every(Boolean));
     this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
+    const isIdleGuest = board.settings.visitante && !board.channels.size;
+    const help = isIdleGuest ? sayOfChannels('guestWithoutChannels') : say('emptyHelp');
+    patch(this.#emptyHelp, { textContent: help });
     if (hadFocus && !this.#node.contains(document.activeElement)) this.#node.focus();
   };
 

@@ -14,6 +14,7 @@ export const say = sentenceTable({
   onlyNewAccounts: 'This invitation is for new accounts',
   askToBeAdded: 'You are logged in as {user}, and can’t read these channels yet: {channels}. '
     + 'Ask whoever invited you to add you.',
+  staysGuest: 'You are logged in as {user}, and remain a guest. Ask an administrator to make you a member.',
   // an invitation
   guests: 'Guests',
   invite: 'Invite a guest',
