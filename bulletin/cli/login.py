@@ -137,10 +137,10 @@ class LoginPrompt:
             else:
                 if has_password:
                     return await self._change_password(password) if change else result
-                if not (invite and result.existing):  # Otherwise the password may be the one that it had.
-                    prompter.report_progress(
-                        N_("A password is now set for {user}."), user=escape_controls(board.user)
-                    )
+                notice = N_("A password is now set for {user}.")
+                if invite and result.existing:  # The reply doesn't say whether it was set or only checked.
+                    notice = N_("Keep this password. You need it to log in as {user}.")
+                prompter.report_progress(notice, user=escape_controls(board.user))
                 return result
         return None
 

@@ -132,9 +132,9 @@ class GuestTests(SchoolCase):
         self.check_screen(visitor, "stays-guest")
         click(visitor, "#existing-guest button")
         visitor.expect_text("#home .empty").to_contain("guest")
-        self.check_screen(visitor, "idle-guest")
+        self.check_screen(visitor, "guest-without-channels")
         self.write("root", "set", channel="general", setting="papel", which="vera", value="membro")
-        visitor.expect_text("#home .empty").not_to_contain("guest")
+        visitor.expect_text("#home .empty").to_contain("mentions")
 
     def test_removal_replaces_a_guests_invitation_with_one_of_the_same_terms(self):
         head, key = self.head, secrets.token_urlsafe()

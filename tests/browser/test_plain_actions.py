@@ -10,8 +10,8 @@ IS_ON_TOP = """
     const { x, y, width, height } = node.getBoundingClientRect();
     return node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
 """
-# One script, because the confirmation soon goes. A hit test skips whatever is inert.
-CONFIRM_UNDER_DRAWER = """
+# One script, because the confirmation soon goes. The hit test also shows that it is not inert.
+CONFIRM_QUESTION = """
     document.querySelector('#question footer button:not(.plain)').click();
     await new Promise((resolve) => setTimeout(resolve));
 """
@@ -106,7 +106,7 @@ class ActionTests(ClassCase):
         marta = self.phone("marta")
         click(marta, "#menu", "#all-read")
         marta.find("#question[open]")
-        self.assertTrue(marta.run(CONFIRM_UNDER_DRAWER + IS_ON_TOP, "#toast"))
+        self.assertTrue(marta.run(CONFIRM_QUESTION + IS_ON_TOP, "#toast"))
         marta.find("#side.open")
 
     def test_the_answers_of_a_banner_share_a_row(self):

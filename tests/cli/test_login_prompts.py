@@ -58,4 +58,5 @@ class PromptTests(CoreCommandTestCase):
             notices.append(
                 [line for line in self.screen.stderr_lines if "password" in line and "ana" in line]
             )
-        self.assertEqual([len(each) for each in notices], [1, 0])
+        (of_new,), (of_existing,) = notices
+        self.assertNotEqual(of_new, of_existing)

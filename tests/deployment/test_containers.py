@@ -229,7 +229,7 @@ class BoardTests(ContainerCase):
         self.sh(advice)
         self.sh(with_retries(doctor))
 
-        # This must follow the doctor's checks. If the leader stalls, the broker repeats the request.
+        # This must follow the doctor's checks. If the leader stalls, the broker repeats the test push.
         # The second push then finds the probe's service gone, which the doctor reports for an hour.
         self.check_push()
 

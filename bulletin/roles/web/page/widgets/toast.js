@@ -6,9 +6,11 @@ let timer = 0;
 
 const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
-/** Keeps the confirmation perceivable. The open drawer makes the rest inert, and Home hides the composer. */
+/** Moves the confirmation out of the page that the drawer makes inert, or the composer that Home hides. */
 export function placeToast() {
-  const place = part(part('conversation').inert ? 'side' : part('home').hidden ? 'composer' : 'conversation');
+  const isDrawerOpen = part('conversation').inert;
+  const isHomeOpen = !part('home').hidden;
+  const place = part(isDrawerOpen ? 'side' : isHomeOpen ? 'conversation' : 'composer');
   if (part('toast').parentNode !== place) place.append(part('toast'));
 }
 

@@ -12,13 +12,14 @@ function openAsChannel({ channel }) {
 }
 
 /**
- * @param {Awaited<ReturnType<typeof checkLink>>} link
+ * If the user is a guest who has opened an invitation, leads them to its channels, or says why it can't.
+ * @param {Awaited<ReturnType<typeof checkLink>>} checked
  * @param {string} user
  */
-async function followIfGuest(link, user) {
-  if (link?.kind !== 'invite') return;
+async function followIfGuest(checked, user) {
+  if (checked?.kind !== 'invite') return;
   const reply = await answerOrNull('settings', { user, mine: true });
-  if (reply?.settings?.visitante) await (await import('./guest.js')).enterAsGuest(link.guests, user);
+  if (reply?.settings?.visitante) await (await import('./guest.js')).enterAsGuest(checked.guests, user);
 }
 
 /**

@@ -19,7 +19,7 @@ const explain = (help) => showScreen({
 
 /**
  * Opens the invitation's first channel that a guest can read, and names those that they can't.
- * @param {Replies.GuestTerms | undefined} terms An invitation for members has none.
+ * @param {Replies.GuestTerms | undefined} terms An invitation for members has none, and is only explained.
  * @param {string} user
  */
 export async function enterAsGuest(terms, user) {

@@ -196,8 +196,8 @@ export class Home {
     const isFilled = [...this.#columns.children].map((each) => each.querySelector('section:not([hidden])'));
     this.#columns.classList.toggle('three', isFilled.every(Boolean));
     this.#empty.hidden = !hasMentions || Boolean(status || this.#node.querySelector('section:not([hidden])'));
-    const isIdleGuest = board.settings.visitante && !board.channels.size;
-    const help = isIdleGuest ? sayOfChannels('guestWithoutChannels') : say('emptyHelp');
+    const isGuestWithoutChannels = board.settings.visitante && !board.namedChannels().length;
+    const help = isGuestWithoutChannels ? sayOfChannels('guestWithoutChannels') : say('emptyHelp');
     patch(this.#emptyHelp, { textContent: help });
     if (hadFocus && !this.#node.contains(document.activeElement)) this.#node.focus();
   };
