@@ -4,8 +4,8 @@ from tests.browser.base import BrowserCase
 from tests.browser.driver import INJECTED
 from tests.browser.everyday import LARGE, PHONE, READER, TEACHER, USUAL, GrowingBoard, Visitor
 
-BUILDING_A_LIST = {"opening", "loading older posts"}
-"""These draw more on a large board. On the usual one, for example, there are no older posts."""
+LOADING_OLDER = "loading older posts"
+"""This draws more on a large board, because the usual one has no older posts."""
 
 FLOOR = 50
 """A smaller count is taken as this one, since two small redraws may fall into one frame. Twice this is still
@@ -24,7 +24,7 @@ class CostTests(BrowserCase):
         """
         result = {}
         for label, action in visitor.tour():
-            if label in BUILDING_A_LIST:
+            if label == "opening":  # It draws more on a large board.
                 action()
                 continue
             person = visitor.person
@@ -46,5 +46,11 @@ class CostTests(BrowserCase):
 
         for kind in ("writes", "measurements", "restyled elements"):
             self.assertGreater(usual["a post arrives", kind], 0, f"nothing has counted the {kind}")
-        grown = {key: (usual[key], large[key]) for key in usual if large[key] > 2 * max(usual[key], FLOOR)}
+        # With no posts to add, a high count means that some CSS rule restyles the whole list.
+        self.assertLessEqual(usual[LOADING_OLDER, "restyled elements"], 2 * FLOOR)
+        grown = {
+            key: (usual[key], large[key])
+            for key in usual
+            if key[0] != LOADING_OLDER and large[key] > 2 * max(usual[key], FLOOR)
+        }
         self.assertEqual(grown, {})

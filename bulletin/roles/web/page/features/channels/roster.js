@@ -48,7 +48,7 @@ export class Roster {
   #note = element('p', { className: 'muted', role: 'status' });
   #duration = element('select', { 'aria-label': say('howLong') },
     ...MUTE_SECONDS.map(([name, value]) => element('option', { value }, say(name))));
-  #longerStays = element('p', { className: 'muted' }, sayOfReports('longerStays'));
+  #longerStays = element('p', { className: 'muted mute-hint' }, sayOfReports('longerStays'));
   #isExpanded = false;
 
   /**
