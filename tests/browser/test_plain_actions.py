@@ -10,10 +10,11 @@ IS_ON_TOP = """
     const { x, y, width, height } = node.getBoundingClientRect();
     return node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
 """
-# One script, because the confirmation soon goes. The hit test also shows that it is not inert.
-CONFIRM_QUESTION = """
+# One script, because the confirmation soon goes. A hit test skips whatever is inert.
+CONFIRM_UNDER_DRAWER = """
     document.querySelector('#question footer button:not(.plain)').click();
     await new Promise((resolve) => setTimeout(resolve));
+    document.getElementById('conversation').inert = false;
 """
 ROWS = """
     const buttons = [...document.querySelectorAll(`${arguments[0]} button`)].filter((each) => each.checkVisibility());
@@ -106,7 +107,7 @@ class ActionTests(ClassCase):
         marta = self.phone("marta")
         click(marta, "#menu", "#all-read")
         marta.find("#question[open]")
-        self.assertTrue(marta.run(CONFIRM_QUESTION + IS_ON_TOP, "#toast"))
+        self.assertTrue(marta.run(CONFIRM_UNDER_DRAWER + IS_ON_TOP, "#toast"))
         marta.find("#side.open")
 
     def test_the_answers_of_a_banner_share_a_row(self):

@@ -10,7 +10,6 @@ import { newCount, showCount } from '../../widgets/count.js';
 import { CHECK } from '../../widgets/drawings.js';
 import { reason } from '../../widgets/question.js';
 import { orOfferReload } from '../../widgets/lazy.js';
-import { placeToast } from '../../widgets/toast.js';
 import { say as sayOfChannels } from '../channels/sentences.js';
 import { LaterLinks } from '../later/links.js';
 import { say as sayOfReports } from '../reports/notice.js';
@@ -99,7 +98,7 @@ export class Home {
     this.state.navigated(isOpen);
     this.#node.hidden = !isOpen;
     part('home-open').toggleAttribute('aria-current', isOpen);
-    placeToast();
+    part(isOpen ? 'conversation' : 'composer').append(part('toast')); // Home hides the composer
     this.#toggleAdminPanel();
     if (!isOpen) return;
     part('home-open').setAttribute('aria-current', 'page');

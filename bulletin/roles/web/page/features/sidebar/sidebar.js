@@ -12,7 +12,6 @@ import { newCount, showCount } from '../../widgets/count.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { say as sayOfPeople } from '../../widgets/people/sentences.js';
 import { resultCount, showStatus } from '../../widgets/status.js';
-import { placeToast } from '../../widgets/toast.js';
 import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
 import { offerAllRead } from './all-read.js';
@@ -89,7 +88,6 @@ export class Sidebar {
     find('side').classList.toggle('open', covers);
     find('side').inert = this.narrow.matches && !open;
     find('conversation').inert = covers;
-    placeToast();
     find('curtain').hidden = !covers;
     find('menu').setAttribute('aria-expanded', covers);
     if (covers) (find('side').querySelector('[aria-current]') ?? find('me')).focus();
