@@ -152,7 +152,7 @@ twistd bulletin-admin users ana free --yes
 twistd bulletin-admin users ninguém password
 twistd bulletin-admin policy
 twistd bulletin-admin policy invite código
-twistd bulletin-admin policy accounts
+twistd bulletin-admin policy accounts --yes
 twistd bulletin-admin policy open
 twistd bulletin-admin log
 twistd bulletin-admin servers

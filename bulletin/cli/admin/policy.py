@@ -18,7 +18,6 @@ from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.core.server.auth.invitation_codes import new_invitation_code
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
-from bulletin.runtime.text_input import can_prompt
 
 POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITE_ONLY: "invite"}
 """The command-line name of each policy, by its name on the wire. The strictest comes last."""
@@ -55,7 +54,7 @@ async def policy(admin: Admin, new_policy: str | None, code: str | None, *, yes:
     if new_policy == POLICY_NAMES[settings.INVITE_ONLY]:
         code = code or new_invitation_code(token_bytes)
         await send_request(admin, SetSetting("", settings.INVITE, "", "", code))
-    elif new_policy and before.policy == settings.INVITE_ONLY and not before.awaits_setup and can_prompt():
+    elif new_policy and before.policy == settings.INVITE_ONLY and not before.awaits_setup:
         warning = N_(
             "The board is invite-only. With {policy}, anybody who reaches it can read all public channels, "
             "including their earlier posts."

@@ -1,10 +1,6 @@
 """What ``policy`` and ``user … remove`` say about the ways in that remain."""
 
-from unittest.mock import AsyncMock
-
 from bulletin.cli import foreground_job
-from bulletin.cli.admin import policy as policy_command
-from bulletin.cli.admin.command_runner import Admin
 from tests.cli.admin.case import AdminCase
 
 
@@ -20,7 +16,7 @@ class AccessAdviceTests(AdminCase):
         for policy in "accounts", "invite":
             printed = self.run_command("policy", policy)
             self.assert_names(printed, "spy", "geral", "eva", f"webhooks revoke {hook['id']}")
-        for words in (), ("invite",), ("accounts",), ("open",):
+        for words in (), ("invite",), ("accounts", "--yes"), ("open",):
             self.assertNotIn("spy", self.run_command("policy", *words))
 
     def test_policy_says_how_to_open_a_board_that_awaits_its_setup(self):
@@ -28,10 +24,8 @@ class AccessAdviceTests(AdminCase):
         self.assertIn("policy open", self.run_command("policy"))
         self.assertNotIn("policy open", self.run_command("policy", "invite"))
 
-    def test_policy_asks_at_a_terminal_before_it_lets_strangers_read(self):
-        for module in policy_command, foreground_job:
-            self.patch(module, "can_prompt", lambda: True)
-        self.patch(Admin, "ask_yes_or_no", AsyncMock(return_value=False))
+    def test_policy_needs_consent_before_it_lets_strangers_read(self):
+        self.patch(foreground_job, "can_prompt", lambda: False)
         self.cluster.leader.replica.board.settings.set("politica", "", "", "convite")
         for line, status, expected in (
             ("open", 0, "open"),  # It has only awaited its setup.
