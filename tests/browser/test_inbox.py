@@ -162,6 +162,8 @@ class InboxTests(BrowserCase):
         self.wait_for_total(0)
         texts[-2:] = reversed(texts[-2:])  # once they are read, mentions by name no longer come first
         self.ana.driver.refresh()
+        self.ana.wait_for_channels()
+        self.ana.wait_until_idle()  # the filter appears, and moves the link
         self.ana.find("#home-open").click()
         self.ana.find("#home-mentions .more").click()
         self.wait_for_texts("#home-mentions .excerpt", texts[1:21])

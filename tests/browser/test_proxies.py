@@ -65,6 +65,7 @@ class ProxyTests(BrowserCase):
         ana.find("#attached li")
         ana.wait_until_gone("#attached progress")
         self.send(SUSPECT)
+        ana.wait_until_gone("#notice.problem")  # which moves the button
         ana.find(".waiting .cancel").click()
         ana.find("#attached li")
         self.send("with the file")
