@@ -15,7 +15,7 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.webelement import WebElement
 
-from tests.browser import chromium
+from tests.browser import chromium, clicking
 from tests.browser.expectation import Expectation
 from tests.equipment.torture.cluster import RoleProcess
 from tests.equipment.torture.waiting import until
@@ -32,18 +32,6 @@ FIRST_DISPLAYED = """
     if (!window.isDisplayed) return false;
     return [...document.querySelectorAll(arguments[0])].find((each) => window.isDisplayed(each)) ?? null;
 """
-CLICK_POINT = """
-    const [element] = arguments;
-    if (document.hidden || element.matches('option')) return null;
-    const before = JSON.stringify(element.getBoundingClientRect());
-    await new Promise(requestAnimationFrame);
-    const box = element.getBoundingClientRect();
-    if (element.getClientRects().length !== 1 || JSON.stringify(box) !== before) return null;
-    const [x, y] = [box.x + box.width / 2, box.y + box.height / 2].map(Math.floor);
-    const isOnTop = (height) => element.contains(document.elementFromPoint(x, height));
-    return [box.top + 1, y, box.bottom - 1].every(isOnTop) ? { x, y } : null;
-"""
-"""The middle of an element that is at rest, uncovered and in view."""
 
 FOCUS_FIELD = """
     const [field] = arguments;
@@ -92,25 +80,19 @@ class LocatedElement(WebElement):
 
     def _execute(self, command, params=None):
         try:
-            return self._execute_cheaply(command, params)
+            return self._execute_once(command, params)
         except WebDriverException as error:
             if not is_stale(error):
                 raise
             self._id = self._locate().id
-            return super()._execute(command, params)
+            return self._execute_once(command, params)
 
-    def _execute_cheaply(self, command, params):
-        """ChromeDriver prepares a click or a focus with a dozen large scripts. The plain cases need one."""
-        driver = self.parent
-        if isinstance(driver, webdriver.Chrome):
+    def _execute_once(self, command, params):
+        if isinstance(self.parent, webdriver.Chrome):
+            if command == Command.CLICK_ELEMENT:
+                return clicking.click(self)
             if command == Command.SEND_KEYS_TO_ELEMENT:
-                driver.execute_script(FOCUS_FIELD, self)
-            elif command == Command.CLICK_ELEMENT and (point := driver.execute_script(CLICK_POINT, self)):
-                driver.execute_cdp_cmd("Input.dispatchMouseEvent", {"type": "mouseMoved", **point})
-                for type_ in "mousePressed", "mouseReleased":
-                    event = {"type": type_, "button": "left", "clickCount": 1, **point}
-                    driver.execute_cdp_cmd("Input.dispatchMouseEvent", event)
-                return None
+                self.parent.execute_script(FOCUS_FIELD, self)  # ChromeDriver would run a dozen large scripts
         return super()._execute(command, params)
 
 

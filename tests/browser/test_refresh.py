@@ -200,6 +200,7 @@ class RefreshTests(BrowserCase):
         self.write("publish", channel=renamed, message=f"{word} typo")
         self.write("set", channel=private, setting="privado", value=True)
         self.write("set", channel=private, setting="papel", which="ana", value="membro")
+        ana.find(f"#channels [href='#{private}'] [data-kind=private]")  # before her role, the row vanishes
         self.open_channel(private)
         ana.wait_for_posts([f"{word} in {private}"])
         ana.find("#search-open").click()
