@@ -203,6 +203,27 @@ class LaterTests(BrowserCase):
         caio.send_posts("/remind me")
         caio.expect_text("#question p").to_contain("password")
 
+    def test_open_lists_follow_edits_deletions_and_lost_channels(self):
+        ana = self.ana("/#@")
+        lists = {"saved-posts": "button.saved", "scheduled-posts": "button.scheduled"}
+        for dialog, link in lists.items():
+            self.act("bia", "channel", channel=dialog, private=True)
+            self.act("bia", "set", channel=dialog, setting="papel", which="ana", value="membro")
+            for seq in 1, 2:
+                self.act("bia", "publish", channel=dialog, message=f"draft {seq}")
+                self.act("ana", "remind", channel=dialog, seq=seq, at=time.time() + 9000)
+            script = f"return [...document.querySelectorAll('#{dialog} .excerpt')].map((e) => e.textContent)"
+            texts = ana.expect(lambda script=script: sorted(ana.run(script)))
+            ana.driver.refresh()
+            ana.find(f"#home {link}").click()
+            texts.to_equal(["draft 1", "draft 2"])
+            self.act("bia", "edit", channel=dialog, seq=1, message="final")
+            texts.to_equal(["draft 2", "final"])
+            self.act("bia", "delete", channel=dialog, seq=2)
+            texts.to_equal(["final"])
+            self.act("bia", "set", channel=dialog, setting="papel", which="ana", value=None)
+            texts.to_equal([])
+
     def test_slips_in_the_lists_and_in_a_title_can_be_undone(self):
         self.act("bia", "message", dst="ana", message="The key is under the mat")
         self.act("ana", "remind", dst="ana", seq=1, at=time.time() + 9000)

@@ -74,7 +74,8 @@ class SavedList {
   /** @param {Replies.SavedItem} item */
   #row = (item) => {
     const { board } = this;
-    const [{ post }, at, isRemoved] = [item, reminderTime(board, item), this.#removed.has(item)];
+    const post = this.view.current(item.post);
+    const [at, isRemoved] = [reminderTime(board, item), this.#removed.has(item)];
     const draw = () => {
       const toggle = iconButton(isRemoved ? 'savePost' : 'unsave', () => this.#change(item, !isRemoved));
       const shown = post ? this.view.preview(post) : element('p', { className: 'muted gone' }, say('unavailable'));

@@ -10,6 +10,7 @@ import { captionOf } from '../../model/caption.js';
 import { listedName, withLines } from '../../model/files.js';
 import { nextWeekly } from '../../model/local-time.js';
 import { destinationOf } from '../../state/later.js';
+import { previewKey } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
 import { LiveList } from './list.js';
@@ -122,8 +123,8 @@ export async function openScheduled(board, name) {
   const listed = () => board.scheduled.filter((entry) => !name || destinationOf(entry) === name);
   const show = () => {
     const rows = listed().map((entry) => {
-      const post = entry.about && reminded.get(entry.about.number);
-      const version = JSON.stringify([entry, Boolean(post)]);
+      const post = view.current(entry.about && reminded.get(entry.about.number));
+      const version = JSON.stringify([entry, post && previewKey(post)]);
       return { key: `${entry.number}`, version, draw: () => draw(board, entry, post && view.preview(post)) };
     });
     view.show(rows, rows.length ? '' : say('noScheduled'));
