@@ -1,6 +1,9 @@
 """What ``policy`` and ``user … remove`` say about the ways in that remain."""
 
+from unittest.mock import AsyncMock
+
 from bulletin.cli import foreground_job
+from bulletin.cli.admin.command_runner import Admin
 from tests.cli.admin.case import AdminCase
 
 
@@ -36,6 +39,14 @@ class AccessAdviceTests(AdminCase):
         ):
             self.run_command("policy", *line.split(), status=status)
             self.assertEqual(self.records("policy"), [{"policy": expected}], line)
+
+    def test_policy_asks_at_a_terminal_before_it_lets_strangers_read(self):
+        self.run_command("policy", "invite")
+        self.patch(foreground_job, "can_prompt", lambda: True)
+        for answer, status, expected in (False, 1, "invite"), (True, 0, "open"):
+            self.patch(Admin, "ask_yes_or_no", AsyncMock(return_value=answer))
+            self.run_command("policy", "open", status=status)
+            self.assertEqual(self.records("policy"), [{"policy": expected}])
 
     def test_removal_says_how_to_end_each_invitation(self):
         teacher = self.account("prof")
