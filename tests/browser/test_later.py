@@ -209,19 +209,24 @@ class LaterTests(BrowserCase):
         for dialog, link in lists.items():
             self.act("bia", "channel", channel=dialog, private=True)
             self.act("bia", "set", channel=dialog, setting="papel", which="ana", value="membro")
-            for seq in 1, 2:
+            for seq in 1, 2, 3:
                 self.act("bia", "publish", channel=dialog, message=f"draft {seq}")
                 self.act("ana", "remind", channel=dialog, seq=seq, at=time.time() + 9000)
             script = f"return [...document.querySelectorAll('#{dialog} .excerpt')].map((e) => e.textContent)"
             texts = ana.expect(lambda script=script: sorted(ana.run(script)))
             ana.driver.refresh()
             ana.find(f"#home {link}").click()
-            texts.to_equal(["draft 1", "draft 2"])
+            texts.to_equal(["draft 1", "draft 2", "draft 3"])
             self.act("bia", "edit", channel=dialog, seq=1, message="final")
-            texts.to_equal(["draft 2", "final"])
+            texts.to_equal(["draft 2", "draft 3", "final"])
             self.act("bia", "delete", channel=dialog, seq=2)
-            texts.to_equal(["final"])
+            texts.to_equal(["draft 3", "final"])
             self.act("bia", "set", channel=dialog, setting="papel", which="ana", value=None)
+            texts.to_equal([])
+            self.act("bia", "delete", channel=dialog, seq=3)
+            self.act("bia", "set", channel=dialog, setting="papel", which="ana", value="membro")
+            texts.to_equal(["final"])
+            self.act("bia", "delete", channel=dialog, seq=1)
             texts.to_equal([])
 
     def test_slips_in_the_lists_and_in_a_title_can_be_undone(self):

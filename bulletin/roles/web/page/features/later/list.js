@@ -1,52 +1,70 @@
 // @ts-check
 // A dialog with a list that follows the user's saved and scheduled posts.
 
+import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
+import { coalesced } from '../../basics/coalesced.js';
 import { arrange, element, isOutdated } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
+import { targetOf } from '../../model/pending.js';
 import { placeOf } from '../../model/places.js';
 import { place } from '../../model/posts.js';
+import { savedKey } from '../../state/later.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { preview } from '../../widgets/posts/preview.js';
 import { showStatus } from '../../widgets/status.js';
 
-/** The changes that can alter the list's entries, or the channels that the user can read. */
-const CHANGES = ['later', 'settings', 'channel', 'channels'];
+/** After these, a post may have expired, been missed, or belong to a channel that the user has lost. */
+const CHANGES = ['later', 'channel', 'channels', 'reloaded'];
 
 /** @typedef {{key: string, version: string, draw: () => (Node | string)[]}} Row */
+
+/**
+ * Reads the saved posts, back to the oldest of some items, and returns them by `savedKey`.
+ * @param {Replies.SavedItem[]} items
+ * @param {{reminded?: boolean}} filter
+ */
+export async function readSaved(items, filter = {}) {
+  /** @type {Map<string, Post | undefined>} An entry has no post if the user can't read it. */
+  const posts = new Map();
+  /** @type {number | undefined} */
+  let before;
+  while (items.some(({ number }) => number < (before ?? Infinity))) {
+    const { saved, more } = await insist(() => read('saved', { before, ...filter }));
+    for (const item of saved) posts.set(savedKey(item), item.post);
+    if (!more) break;
+    before = saved.at(-1)?.number;
+  }
+  return posts;
+}
 
 export class LiveList {
   list = element('ol', { className: 'previews later-list' });
   #status = element('p', { className: 'muted', role: 'status' });
   /** The stable place for the focus, since each row's buttons can go. */
   body = element('div', { className: 'later-body', tabIndex: -1 }, this.list, this.#status);
-  /** @type {Map<number, Post>} The latest version of each listed post, by its clock. */
-  #posts = new Map();
 
   /**
    * @param {import('../../state/store.js').Store} board
    * @param {string} id
    * @param {string} title
    * @param {() => void} redraw
+   * @param {() => Promise<void>} reread Reads the listed posts again.
    */
-  constructor(board, id, title, redraw) {
+  constructor(board, id, title, redraw, reread) {
     this.board = board;
+    this.refresh = coalesced(async () => {
+      await reread().catch(ignoreRefusal);
+      if (this.dialog.open) redraw();
+    });
     document.getElementById(id)?.remove(); // a slow load invites a second tap
     this.dialog = panel(id, title, this.body);
     this.dialog.addEventListener('close', board.onChange((change) => {
-      const isEdited = change.event === 'edit' && this.#posts.has(change.post.clock);
-      if (isEdited) this.#posts.set(change.post.clock, change.post);
-      if (isEdited || CHANGES.includes(change.event)) redraw();
+      if (change.event === 'later') redraw();
+      const isEdited = change.event === 'edit' && board.saved.has(savedKey(targetOf(change.post)));
+      if (isEdited || CHANGES.includes(change.event)) this.refresh();
     }));
     showOnce(this.dialog);
-  }
-
-  /** @param {Post} [listed] Returns its latest version, if the user can still read that. */
-  current(listed) {
-    if (!listed) return undefined;
-    const post = this.#posts.get(listed.clock) ?? listed;
-    this.#posts.set(post.clock, post);
-    return post.deleted || (post.channel && !this.board.channels.has(post.channel)) ? undefined : post;
   }
 
   /** @param {Post} post Returns a button that shows its beginning, and leads to it. */

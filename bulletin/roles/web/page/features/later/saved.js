@@ -11,7 +11,7 @@ import { DRAWINGS } from '../../widgets/drawings.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
-import { LiveList } from './list.js';
+import { LiveList, readSaved } from './list.js';
 import { askToRemind, reminderTime } from './remind.js';
 import { say } from './sentences.js';
 import { inWords } from './time-fields.js';
@@ -42,7 +42,8 @@ class SavedList {
   /** @param {Store} board */
   constructor(board) {
     this.board = board;
-    this.view = new LiveList(board, 'saved-posts', sayOfLinks('saved'), () => this.#draw());
+    this.view = new LiveList(board, 'saved-posts', sayOfLinks('saved'), () => this.#draw(),
+      () => this.#reread());
     this.#more.onclick = () => this.loadMore();
     this.view.list.after(this.#more);
   }
@@ -57,6 +58,11 @@ class SavedList {
       this.#isComplete = !more;
     });
     this.#more.hidden = this.#isComplete;
+  }
+
+  async #reread() {
+    const posts = await readSaved(this.#items);
+    for (const item of this.#items) if (posts.has(savedKey(item))) item.post = posts.get(savedKey(item));
   }
 
   /** @param {() => Promise<void>} request */
@@ -74,8 +80,7 @@ class SavedList {
   /** @param {Replies.SavedItem} item */
   #row = (item) => {
     const { board } = this;
-    const post = this.view.current(item.post);
-    const [at, isRemoved] = [reminderTime(board, item), this.#removed.has(item)];
+    const [{ post }, at, isRemoved] = [item, reminderTime(board, item), this.#removed.has(item)];
     const draw = () => {
       const toggle = iconButton(isRemoved ? 'savePost' : 'unsave', () => this.#change(item, !isRemoved));
       const shown = post ? this.view.preview(post) : element('p', { className: 'muted gone' }, say('unavailable'));

@@ -1,7 +1,6 @@
 // @ts-check
 // The list of scheduled posts and reminders, and the dialogs that edit, send and cancel them.
 
-import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { writeOnce } from '../../api/write-once.js';
 import { copy, element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
@@ -9,11 +8,11 @@ import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { listedName, withLines } from '../../model/files.js';
 import { nextWeekly } from '../../model/local-time.js';
-import { destinationOf } from '../../state/later.js';
+import { destinationOf, savedKey } from '../../state/later.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
-import { LiveList } from './list.js';
+import { LiveList, readSaved } from './list.js';
 import { say } from './sentences.js';
 import { TimeFields, describeTime, refusal, textField } from './time-fields.js';
 
@@ -100,37 +99,26 @@ function draw(board, entry, preview) {
   ];
 }
 
-/** @param {Entry[]} entries Returns the saved posts that they remind of, by number. */
-async function readReminded(entries) {
-  /** @type {Map<number, Post | undefined>} */
-  const posts = new Map();
-  let missing = entries.flatMap(({ about }) => about?.number ?? []);
-  while (missing.length) {
-    const { saved } = await insist(() => read('saved', { before: Math.max(...missing) + 1, reminded: true }));
-    for (const { number, post } of saved) posts.set(number, post);
-    missing = missing.filter((number) => number < (saved.at(-1)?.number ?? 0));
-  }
-  return posts;
-}
-
 /**
  * @param {Store} board
  * @param {string} [name] A conversation, to list only what is scheduled for it.
  */
 export async function openScheduled(board, name) {
-  /** @type {Map<number, Post | undefined>} */
+  /** @type {Map<string, Post | undefined>} */
   let reminded = new Map();
   const listed = () => board.scheduled.filter((entry) => !name || destinationOf(entry) === name);
   const show = () => {
     const rows = listed().map((entry) => {
-      const post = view.current(entry.about && reminded.get(entry.about.number));
+      const post = entry.about && reminded.get(savedKey(entry.about));
       const version = JSON.stringify([entry, post && previewKey(post)]);
       return { key: `${entry.number}`, version, draw: () => draw(board, entry, post && view.preview(post)) };
     });
     view.show(rows, rows.length ? '' : say('noScheduled'));
   };
-  const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show);
+  const reread = async () => {
+    reminded = await readSaved(listed().flatMap(({ about }) => about ?? []), { reminded: true });
+  };
+  const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show, reread);
   show();
-  reminded = await readReminded(listed()).catch(ignoreRefusal) ?? reminded;
-  if (view.dialog.open) show();
+  await view.refresh();
 }
