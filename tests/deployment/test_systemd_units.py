@@ -181,5 +181,10 @@ class SystemdUnitTests(SynchronousTestCase):
         self.assertIn("127.0.0.1:9110", self.sh("ss -ltn"))
         server = re.search(r"server1 +(\d+)", self.sh(journal))[1]
         self.sh(f"kill -STOP {server}; sleep {2 * PAUSE_TIMEOUT_SECONDS}; kill -CONT {server}")
-        until(lambda: "server1: " in self.sh(f"{journal} -p warning"), "the server's warning", every=0.5)
+        logs = f"{journal}; cat /var/lib/bulletin/board/logs/server1.log"
+        until(
+            lambda: "server1: " in self.sh(f"{journal} -p warning"),
+            lambda: f"the server's warning, with this journal and log:\n{self.sh(logs)}",
+            every=0.5,
+        )
         self.assertNotIn("#setup=", self.sh(f"{journal} -p warning"))

@@ -30,6 +30,6 @@ Pitfalls:
   first attempt, and only if its command never left this server.
 - **Replies don't wait for the tables.** A committed entry is on the disks of a quorum. Only a page of
   history, which is read from the tables, waits until they contain that entry.
-- **Process pauses.** Every input checks the clock first. Requests that queued up in the sockets while the
-  process was paused belong to a session that the brokers have abandoned.
+- **Process pauses.** Every input and every turn checks the clock first. Requests that queued up in the
+  sockets while the process was paused belong to a session that the brokers have abandoned.
 """

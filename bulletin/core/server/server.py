@@ -476,11 +476,15 @@ class ServerCore:
         """Call an input handler, and schedule a reactor turn."""
         if self.is_stopped:
             return
+        self._update_now()
+        self._call_guarded(function, *arguments)
+        self._schedule_turn()
+
+    def _update_now(self) -> None:
+        """Read the clock into `now`, and detect a pause. Setting `now` elsewhere would hide a pause."""
         before, self.now = self.now, self._now()
         if self.now.monotonic - before.monotonic >= PAUSE_TIMEOUT_SECONDS and self.replica is not None:
             self._on_process_paused(self.now.monotonic - before.monotonic)
-        self._call_guarded(function, *arguments)
-        self._schedule_turn()
 
     def _schedule_turn(self) -> None:
         if self._cancel_turn is None and not self.is_stopped:
@@ -537,7 +541,7 @@ class ServerCore:
         """Do the work that the inputs since the last reactor turn have recorded, and send the resulting messages."""
         self._cancel_turn = None
         if not self.is_stopped:
-            self.now = self._now()
+            self._update_now()
             self._call_guarded(self._turn)
 
     def _turn(self) -> None:

@@ -114,6 +114,17 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.5)
         self.assertEqual([reply.result for reply in self.replies()], [SUCCESS])
 
+    def test_long_pause_between_an_input_and_its_turn_is_noticed_too(self) -> None:
+        self.core.tick()
+        session, warnings = self.core.brokers.session, len(self.server.warnings)
+        self.server.pause()
+        self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
+        self.deliver(self.request())
+        self.server.resume()
+        self.cluster.run(0.5)
+        self.assertEqual(self.replies(), [])
+        self.assertEqual((self.core.brokers.session, len(self.server.warnings)), (session + 1, warnings + 1))
+
     def test_long_pause_discards_in_transit_requests_even_if_the_server_was_not_accepting_any(self) -> None:
         """By the time this server accepts requests again, the broker has given those requests to other servers."""
         session = self.core.brokers.session
