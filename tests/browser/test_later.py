@@ -24,6 +24,15 @@ HOLD_UPGRADE = """
     Response.prototype.json = async function () { return JSON.parse(JSON.stringify(await json.call(this))); };
 """
 """Makes the board tell the page that it is at level 25."""
+HOLD_FIRST_SAVED_REPLY = """
+    const original = window.fetch;
+    window.fetch = async (url, ...rest) => {
+      const response = await original(url, ...rest);
+      if (!/api\\/saved/.test(url) || window.releaseReply) return response;
+      await new Promise((resolve) => { window.releaseReply = resolve; });
+      return response;
+    };
+"""
 
 
 def skipped_time():
@@ -89,7 +98,7 @@ class LaterTests(BrowserCase):
         ana.find("#saved-posts .due")
         self.check_screen(ana, "saved-posts")
         ana.find("#saved-posts .gone + [name=unsave]").click()
-        ana.find("#saved-posts .gone.removed")
+        ana.wait_until_gone("#saved-posts .gone + [name=unsave]")
         ana.find("#saved-posts .preview").click()
         ana.find(f"{FIRST}.found")
 
@@ -228,6 +237,37 @@ class LaterTests(BrowserCase):
             texts.to_equal(["final"])
             self.act("bia", "delete", channel=dialog, seq=1)
             texts.to_equal([])
+
+    def test_a_removed_row_keeps_no_text_and_is_current_when_saved_again(self):
+        self.act("ana", "save", channel="geral", seq=1)
+        ana = self.ana("/#@")
+        ana.find("#home button.saved").click()
+        ana.expect_text("#saved-posts .excerpt").to_contain("Friday")
+        self.act("ana", "save", channel="geral", seq=1, remove=True)  # on another device
+        ana.wait_until_gone("#saved-posts .excerpt")
+        self.check_screen(ana, "saved-removed")
+        self.act("bia", "edit", channel="geral", seq=1, message="The report is due on Monday")
+        ana.find("#saved-posts [name=savePost]").click()
+        ana.expect_text("#saved-posts .excerpt").to_contain("Monday")
+        height = "return document.querySelector('#saved-posts li').offsetHeight"
+        before = ana.run(height)
+        ana.find("#saved-posts [name=unsave]").click()
+        ana.wait_until_gone("#saved-posts .excerpt")
+        self.assertEqual(ana.run(height), before)  # so a second tap hits the same row
+
+    def test_a_slow_page_of_saved_posts_does_not_show_a_post_that_was_deleted_meanwhile(self):
+        self.act("ana", "save", channel="geral", seq=1)
+        ana = self.ana("/#geral")
+        ana.find(f"{FIRST} .saved")
+        self.go(ana, "#@")
+        ana.run(HOLD_FIRST_SAVED_REPLY)
+        ana.find("#home button.saved").click()
+        ana.expect(lambda: ana.run("return Boolean(window.releaseReply)")).to_equal(True)
+        self.act("bia", "delete", channel="geral", seq=1)
+        self.act("bia", "message", dst="ana", message="This arrives after the deletion")
+        ana.expect_text("#home-private .count").to_contain("1")
+        ana.run("releaseReply()")
+        ana.find("#saved-posts .gone")
 
     def test_slips_in_the_lists_and_in_a_title_can_be_undone(self):
         self.act("bia", "message", dst="ana", message="The key is under the mat")

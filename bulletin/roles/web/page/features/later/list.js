@@ -14,29 +14,13 @@ import { panel, showOnce } from '../../widgets/panel.js';
 import { preview } from '../../widgets/posts/preview.js';
 import { showStatus } from '../../widgets/status.js';
 
-/** After these, a post may have expired, been missed, or belong to a channel that the user has lost. */
+/**
+ * After these, a post may have expired, been missed, or belong to a channel that the user has lost.
+ * `later` follows every change of the account, such as a new reminder or leaving a group.
+ */
 const CHANGES = ['later', 'channel', 'channels', 'reloaded'];
 
 /** @typedef {{key: string, version: string, draw: () => (Node | string)[]}} Row */
-
-/**
- * Reads the saved posts, back to the oldest of some items, and returns them by `savedKey`.
- * @param {Replies.SavedItem[]} items
- * @param {{reminded?: boolean}} filter
- */
-export async function readSaved(items, filter = {}) {
-  /** @type {Map<string, Post | undefined>} An entry has no post if the user can't read it. */
-  const posts = new Map();
-  /** @type {number | undefined} */
-  let before;
-  while (items.some(({ number }) => number < (before ?? Infinity))) {
-    const { saved, more } = await insist(() => read('saved', { before, ...filter }));
-    for (const item of saved) posts.set(savedKey(item), item.post);
-    if (!more) break;
-    before = saved.at(-1)?.number;
-  }
-  return posts;
-}
 
 export class LiveList {
   list = element('ol', { className: 'previews later-list' });
@@ -57,7 +41,10 @@ export class LiveList {
       await reread().catch(ignoreRefusal);
       if (this.dialog.open) redraw();
     });
-    document.getElementById(id)?.remove(); // a slow load invites a second tap
+    // A slow load invites a second tap. Only closing the first dialog ends its subscription.
+    const first = /** @type {HTMLDialogElement | null} */ (document.getElementById(id));
+    first?.close();
+    first?.remove();
     this.dialog = panel(id, title, this.body);
     this.dialog.addEventListener('close', board.onChange((change) => {
       if (change.event === 'later') redraw();
@@ -65,6 +52,25 @@ export class LiveList {
       if (isEdited || CHANGES.includes(change.event)) this.refresh();
     }));
     showOnce(this.dialog);
+  }
+
+  /**
+   * Reads the saved items, back to the oldest of some. It gives up when the dialog closes.
+   * @param {Replies.SavedItem[]} items
+   * @param {{reminded?: boolean}} filter
+   */
+  async readSaved(items, filter = {}) {
+    /** @type {Replies.SavedItem[]} */
+    const found = [];
+    /** @type {number | undefined} */
+    let before;
+    while (items.some(({ number }) => number < (before ?? Infinity))) {
+      const page = await insist(() => read('saved', { before, ...filter }), () => this.dialog.open);
+      found.push(...page?.saved ?? []);
+      if (!page?.more) break;
+      before = page.saved.at(-1)?.number;
+    }
+    return found;
   }
 
   /** @param {Post} post Returns a button that shows its beginning, and leads to it. */

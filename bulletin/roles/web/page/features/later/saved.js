@@ -1,6 +1,7 @@
 // @ts-check
 // The list of saved posts, the latest saved first.
 // A removed post keeps its row, so that it can be saved again, and a second tap doesn't hit the next one.
+// That row has no text, because the board no longer says whether the user may read it.
 
 import { read, write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
@@ -11,7 +12,7 @@ import { DRAWINGS } from '../../widgets/drawings.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
-import { LiveList, readSaved } from './list.js';
+import { LiveList } from './list.js';
 import { askToRemind, reminderTime } from './remind.js';
 import { say } from './sentences.js';
 import { inWords } from './time-fields.js';
@@ -28,6 +29,14 @@ const iconButton = (name, onclick) => element('button',
   { type: 'button', className: 'plain icon', name, title: sayCommon(name), 'aria-label': sayCommon(name), onclick },
   icon(DRAWINGS[name]));
 
+/** @param {'removed' | 'unavailable'} sentence */
+const placeholder = (sentence) => element('p', { className: 'muted gone' }, say(sentence));
+
+/** @param {HTMLElement} row If it shrank, another row's button would move under the finger. */
+function keepHeight(row) {
+  row.style.minHeight = `${row.getBoundingClientRect().height}px`;
+}
+
 class SavedList {
   /** @type {Replies.SavedItem[]} */
   #items = [];
@@ -35,6 +44,8 @@ class SavedList {
   #before;
   /** @type {Set<Replies.SavedItem>} */
   #removed = new Set();
+  /** The request for the latest page. */
+  #loading = Promise.resolve();
   #isComplete = false;
   #problem = '';
   #more = element('button', { type: 'button', className: 'plain more', hidden: true }, say('more'));
@@ -51,18 +62,27 @@ class SavedList {
   async loadMore() {
     this.view.body.focus({ preventScroll: true });
     this.#more.hidden = true;
-    await this.#attempt(async () => {
+    this.#loading = this.#attempt(async () => {
       const { saved, more } = await read('saved', { before: this.#before, limit: PAGE });
       this.#items.push(...saved);
       this.#before = saved.at(-1)?.number;
       this.#isComplete = !more;
     });
+    await this.#loading;
     this.#more.hidden = this.#isComplete;
   }
 
   async #reread() {
-    const posts = await readSaved(this.#items);
-    for (const item of this.#items) if (posts.has(savedKey(item))) item.post = posts.get(savedKey(item));
+    await this.#loading; // that page may be older than the change
+    const items = [...this.#items];
+    const saved = await this.view.readSaved(items);
+    for (const item of items) {
+      // A post that is saved again has a new number.
+      const current = saved.find(({ number }) => number === item.number)
+        ?? saved.find((each) => savedKey(each) === savedKey(item));
+      this.#removed[current ? 'delete' : 'add'](item);
+      if (current) item.post = current.post;
+    }
   }
 
   /** @param {() => Promise<void>} request */
@@ -74,7 +94,7 @@ class SavedList {
   /** @type {(item: Replies.SavedItem, remove: boolean) => Promise<void>} */
   #change = (item, remove) => this.#attempt(async () => {
     await write('save', { user: this.board.user, ...targetOf(item), remove });
-    this.#removed[remove ? 'add' : 'delete'](item);
+    await this.view.refresh();
   });
 
   /** @param {Replies.SavedItem} item */
@@ -82,15 +102,17 @@ class SavedList {
     const { board } = this;
     const [{ post }, at, isRemoved] = [item, reminderTime(board, item), this.#removed.has(item)];
     const draw = () => {
-      const toggle = iconButton(isRemoved ? 'savePost' : 'unsave', () => this.#change(item, !isRemoved));
-      const shown = post ? this.view.preview(post) : element('p', { className: 'muted gone' }, say('unavailable'));
-      shown.classList.toggle('removed', isRemoved);
-      if (!post) return [shown, isRemoved ? '' : toggle];
+      const toggle = iconButton(isRemoved ? 'savePost' : 'unsave', () => {
+        keepHeight(/** @type {HTMLElement} */ (toggle.closest('li')));
+        this.#change(item, !isRemoved);
+      });
+      if (isRemoved) return [placeholder('removed'), post ? element('div', {}, toggle) : ''];
+      if (!post) return [placeholder('unavailable'), toggle];
+      const shown = this.view.preview(post);
       if (at) shown.append(element('span', { className: 'due' }, say('remindsAt', { time: inWords(at) })));
-      const remind = isRemoved ? '' : iconButton('remind', () => askToRemind(board, post));
-      return [shown, element('div', {}, toggle, remind)];
+      return [shown, element('div', {}, toggle, iconButton('remind', () => askToRemind(board, post)))];
     };
-    return { key: savedKey(item), version: post ? previewKey(post, at, isRemoved) : `${isRemoved}`, draw };
+    return { key: `${item.number}`, version: post ? previewKey(post, at, isRemoved) : `${isRemoved}`, draw };
   };
 
   #draw() {

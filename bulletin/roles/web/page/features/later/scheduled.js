@@ -8,11 +8,11 @@ import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { listedName, withLines } from '../../model/files.js';
 import { nextWeekly } from '../../model/local-time.js';
-import { destinationOf, savedKey } from '../../state/later.js';
+import { destinationOf } from '../../state/later.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { say as sayOfLinks } from './links.js';
-import { LiveList, readSaved } from './list.js';
+import { LiveList } from './list.js';
 import { say } from './sentences.js';
 import { TimeFields, describeTime, refusal, textField } from './time-fields.js';
 
@@ -104,19 +104,20 @@ function draw(board, entry, preview) {
  * @param {string} [name] A conversation, to list only what is scheduled for it.
  */
 export async function openScheduled(board, name) {
-  /** @type {Map<string, Post | undefined>} */
+  /** @type {Map<number, Post | undefined>} */
   let reminded = new Map();
   const listed = () => board.scheduled.filter((entry) => !name || destinationOf(entry) === name);
   const show = () => {
     const rows = listed().map((entry) => {
-      const post = entry.about && reminded.get(savedKey(entry.about));
+      const post = entry.about && reminded.get(entry.about.number);
       const version = JSON.stringify([entry, post && previewKey(post)]);
       return { key: `${entry.number}`, version, draw: () => draw(board, entry, post && view.preview(post)) };
     });
     view.show(rows, rows.length ? '' : say('noScheduled'));
   };
   const reread = async () => {
-    reminded = await readSaved(listed().flatMap(({ about }) => about ?? []), { reminded: true });
+    const saved = await view.readSaved(listed().flatMap(({ about }) => about ?? []), { reminded: true });
+    reminded = new Map(saved.map(({ number, post }) => [number, post]));
   };
   const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show, reread);
   show();

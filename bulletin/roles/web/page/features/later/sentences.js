@@ -28,6 +28,7 @@ export const say = sentenceTable({
   needsUpgrade: 'This sets no reminder, because the board’s upgrade is not finished.',
   noSaved: 'You have no saved posts.',
   unavailable: 'This post was deleted, or you can no longer read it.',
+  removed: 'Removed from your saved posts.',
   more: 'Show more',
   noScheduled: 'Nothing is scheduled.',
   reminder: 'Reminder',
