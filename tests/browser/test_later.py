@@ -255,7 +255,7 @@ class LaterTests(BrowserCase):
         ana.wait_until_gone("#saved-posts .excerpt")
         self.assertEqual(ana.run(height), before)  # so a second tap hits the same row
 
-    def test_a_slow_page_of_saved_posts_does_not_show_a_post_that_was_deleted_meanwhile(self):
+    def test_a_slow_page_of_saved_posts_is_read_again_after_a_deletion(self):
         self.act("ana", "save", channel="geral", seq=1)
         ana = self.ana("/#geral")
         ana.find(f"{FIRST} .saved")

@@ -55,7 +55,7 @@ export class LiveList {
   }
 
   /**
-   * Reads the saved items, back to the oldest of some. It gives up when the dialog closes.
+   * Reads the saved items, back to the oldest of some. If the dialog closes, the result is incomplete.
    * @param {Replies.SavedItem[]} items
    * @param {{reminded?: boolean}} filter
    */

@@ -81,7 +81,8 @@ class SavedList {
       const current = saved.find(({ number }) => number === item.number)
         ?? saved.find((each) => savedKey(each) === savedKey(item));
       this.#removed[current ? 'delete' : 'add'](item);
-      if (current) item.post = current.post;
+      // An erasure renames the recipient. A removed item keeps its post, which gives its row a button.
+      if (current) Object.assign(item, targetOf(current), { post: current.post });
     }
   }
 
@@ -94,7 +95,7 @@ class SavedList {
   /** @type {(item: Replies.SavedItem, remove: boolean) => Promise<void>} */
   #change = (item, remove) => this.#attempt(async () => {
     await write('save', { user: this.board.user, ...targetOf(item), remove });
-    await this.view.refresh();
+    this.view.refresh();
   });
 
   /** @param {Replies.SavedItem} item */
