@@ -98,15 +98,20 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.5)
         self.assertEqual((self.replies(), self.core.counters.dropped["requests"]), ([], 1))
 
-    def test_long_pause_starts_a_new_session_before_queued_requests_are_handled(self) -> None:
-        session = self.core.brokers.session
+    def check_long_pause(self) -> None:
+        """Pause the server while a request arrives. It must drop that, warn, and start a new session."""
+        session, warnings = self.core.brokers.session, len(self.server.warnings)
         self.server.pause()
         self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
         self.deliver(self.request())
         self.server.resume()
         self.cluster.run(0.5)
         self.assertEqual(self.replies(), [])
-        self.assertEqual(self.core.brokers.session, session + 1)
+        self.assertEqual((self.core.brokers.session, len(self.server.warnings)), (session + 1, warnings + 1))
+
+    def test_long_pause_starts_a_new_session_before_queued_requests_are_handled(self) -> None:
+        session = self.core.brokers.session
+        self.check_long_pause()
         first = self.sent[0]
         assert isinstance(first, ServerHeartbeat)
         self.assertEqual((first.session, first.accepts), (session + 1, True))
@@ -116,14 +121,7 @@ class ServerTests(SynchronousTestCase):
 
     def test_long_pause_between_an_input_and_its_turn_is_noticed_too(self) -> None:
         self.core.tick()
-        session, warnings = self.core.brokers.session, len(self.server.warnings)
-        self.server.pause()
-        self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
-        self.deliver(self.request())
-        self.server.resume()
-        self.cluster.run(0.5)
-        self.assertEqual(self.replies(), [])
-        self.assertEqual((self.core.brokers.session, len(self.server.warnings)), (session + 1, warnings + 1))
+        self.check_long_pause()
 
     def test_long_pause_discards_in_transit_requests_even_if_the_server_was_not_accepting_any(self) -> None:
         """By the time this server accepts requests again, the broker has given those requests to other servers."""
