@@ -19,10 +19,8 @@ export class LaterLinks {
   node = element('div', { className: 'later-links', hidden: true });
   /** @type {string | undefined} */
   #name;
-  #saved = this.#button('saved', async () =>
-    (await orOfferReload(import('./saved.js')))?.openSaved(this.board));
-  #scheduled = this.#button('scheduled', async () =>
-    (await orOfferReload(import('./scheduled.js')))?.openScheduled(this.board, this.#name));
+  #saved = this.#button('saved', async () => (await import('./saved.js')).openSaved);
+  #scheduled = this.#button('scheduled', async () => (await import('./scheduled.js')).openScheduled);
 
   /** @param {Store} board */
   constructor(board) {
@@ -31,9 +29,13 @@ export class LaterLinks {
 
   /**
    * @param {'saved' | 'scheduled'} list
-   * @param {() => unknown} onclick
+   * @param {() => Promise<(board: Store, name?: string) => unknown>} load
    */
-  #button(list, onclick) {
+  #button(list, load) {
+    const onclick = async () => {
+      const open = await orOfferReload(load()); // a slow load invites a second tap
+      if (!document.querySelector(`#${list}-posts[open]`)) await open?.(this.board, this.#name);
+    };
     const button = { type: 'button', className: `plain ${list}`, 'aria-haspopup': 'dialog', onclick };
     return this.node.appendChild(element('button', button,
       icon(list === 'saved' ? DRAWINGS.savePost : DRAWINGS.remind), say(list), ' ', element('span')));

@@ -41,10 +41,6 @@ export class LiveList {
       await reread().catch(ignoreRefusal);
       if (this.dialog.open) redraw();
     });
-    // A slow load invites a second tap. Only closing the first dialog ends its subscription.
-    const first = /** @type {HTMLDialogElement | null} */ (document.getElementById(id));
-    first?.close();
-    first?.remove();
     this.dialog = panel(id, title, this.body);
     this.dialog.addEventListener('close', board.onChange((change) => {
       if (change.event === 'later') redraw();
