@@ -14,8 +14,8 @@ from tests.equipment.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 
-PREVIOUS_COMMIT = "b325e20d"
-PREVIOUS_VERSION = "1.5.0"
+PREVIOUS_COMMIT = "ca54ee3bf"
+PREVIOUS_VERSION = "2.0.0"
 PASSWORD = "a long password"
 
 

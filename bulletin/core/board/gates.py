@@ -12,7 +12,7 @@ from typing import Final
 
 from bulletin.core.levels import NEWEST_LEVEL
 
-REVISION_OF_LEVEL: Final = {18: 7, 19: 8, 20: 9, 21: 10, 22: 11, 23: 12, 24: 13, 25: 14, 26: 15}
+REVISION_OF_LEVEL: Final = {18: 7, 19: 8, 20: 9, 21: 10, 22: 11, 23: 12, 24: 13, 25: 14, 26: 15, 27: 16}
 """The revision that a leader puts into commands, by the board's level."""
 
 REVISION: Final = REVISION_OF_LEVEL[NEWEST_LEVEL]
