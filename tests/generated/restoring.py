@@ -10,7 +10,8 @@ import apsw
 
 from bulletin.core.board.handlers.dates import GRACE_SECONDS
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.settings import TRASHED, TRUSTED_DATE
+from bulletin.core.board.settings import SCHEDULED, TRASHED, TRUSTED_DATE
+from bulletin.core.errors import Reason
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, DATABASE_FILE
 from bulletin.storage.recovery.backup import back_up
@@ -49,6 +50,9 @@ def check_restore(board):
         try:
             if state.settings.by_subject(TRASHED):
                 _check_and_undo_grace(state, board.state.settings.get(TRUSTED_DATE))
+            _check_and_undo_stops(state, board.state.settings)
+            state.rows.clear()
+            state.settings.added_or_removed.clear()
             assert_same_state((board.state.settings, board.state.streams), (state.settings, state.streams))
             _compare_searches(board, store)
         finally:
@@ -57,12 +61,18 @@ def check_restore(board):
 
 
 def _check_and_undo_grace(restored, original_date):
-    """A restore gives the trash a new grace. That is its only change to the settings."""
+    """A restore gives the trash a new grace."""
     date = restored.settings.get(TRUSTED_DATE)
     assert date == (original_date or date)._replace(grace=GRACE_SECONDS), date
     restored.settings.set(TRUSTED_DATE, "", "", original_date)
-    restored.rows.clear()
-    restored.settings.added_or_removed.clear()
+
+
+def _check_and_undo_stops(restored, original_settings):
+    """A restore stops the scheduled posts, except for reminders."""
+    for user, key, post in original_settings.waiting.all():
+        expected = post if post.is_stopped or post.stream == user else post.stopped(Reason.RESTORED.word)
+        assert restored.settings.get(SCHEDULED, user, key) == expected, f"{user}: {post}"
+        restored.settings.set(SCHEDULED, user, key, post)
 
 
 def _store_in(directory):

@@ -10,7 +10,7 @@ from tests.generated.campaign import play_script, run_seed, scripted_board
 from tests.generated.full_lists import FILLERS, anonymous_question_that_grows
 from tests.generated.races import race_with_removals
 from tests.generated.restoring import check_restore
-from tests.generated.script import founding
+from tests.generated.script import DAY, founding
 
 SEEDS = range(4)
 
@@ -37,6 +37,12 @@ class CampaignTests(SynchronousTestCase):
 
     def test_invariants_hold_while_a_requests_post_is_removed(self):
         run_races(scripted_board().succeeded)
+
+    def test_restore_stops_a_waiting_post_but_not_a_reminder(self):
+        founding(board := AwkwardBoard())
+        for destination in {"channel": "geral"}, {"dst": "ana"}:
+            board.do("ana", "schedule", message="oi", at=board.cluster.now.wall + DAY, **destination)
+        check_restore(board)
 
 
 for _seed in SEEDS:
