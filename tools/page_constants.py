@@ -23,6 +23,7 @@ SOURCES = {
     "core.board.settings": "EVIDENCE_DAYS_MAX",
     "core.board.text.validation": "NORMALIZED_CHARACTERS_MAX",
     "core.formatting.tables": "COLUMNS_MAX",
+    "core.levels": "NEWEST_LEVEL",
     "core.limits": "FILE_NAME_BYTES_MAX FILES_PER_POST NAME_BYTES_MAX PAGE_POSTS_MAX PIECE_BYTES "
     "REQUEST_BYTES_MAX TEACHER_QUOTA_BYTES USER_QUOTA_BYTES",
     "core.operations.people": "SETUP_REMOVALS_MAX",

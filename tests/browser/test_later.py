@@ -17,13 +17,6 @@ ZONE = "Europe/Berlin"
 FIRST, PROBLEM, WAITING = "[data-key='post 1']", "#question .error", "#scheduled-posts li"
 SET_TIME = """const field = document.querySelector('#question [type=datetime-local]');
     field.value = arguments[0]; field.dispatchEvent(new Event('input', {bubbles: true}))"""
-HOLD_UPGRADE = """
-    const parse = JSON.parse, json = Response.prototype.json;
-    const hold = (key, value) => (value?.conversations && value.level ? { ...value, level: 25 } : value);
-    JSON.parse = (text, revive) => parse(text, revive ?? hold);
-    Response.prototype.json = async function () { return JSON.parse(JSON.stringify(await json.call(this))); };
-"""
-"""Makes the board tell the page that it is at level 25."""
 HOLD_FIRST_SAVED_REPLY = """
     const original = window.fetch;
     window.fetch = async (url, ...rest) => {
@@ -319,23 +312,6 @@ class LaterTests(BrowserCase):
         ana.wait_until_idle()
         ana.driver.refresh()
         ana.expect_text(f"{own} .option .count").to_equal("1")
-
-    def test_nothing_new_is_offered_while_the_upgrade_is_held(self):
-        self.act("ana", "poll", channel="geral", question="Lunch?", options=["Pizza", "Sushi"])
-        self.act("bia", "set", setting="finalidade", value="equipe")
-        self.act("ana", "mark_thread_unread", channel="geral", seq=1)
-        ana = self.person("ana", language="en", size=PHONE)
-        ana.inject(HOLD_UPGRADE)
-        ana.log_in_with_password(PASSWORD, "/#geral")
-        ana.find(".thread-line.unread")  # The upgrade has yet to save this post.
-        ana.find("#text").send_keys("/remind me")
-        ana.expect(lambda: ana.first_visible("#send-later, .poll .switch")).to_be_absent()
-        self.assertFalse({"savePost", "remind"} & set(ana.post_actions(ana.find(FIRST))))
-        ana.find("#send").click()
-        ana.expect_text("#question p").to_contain("upgrade")
-        self.confirm(ana)
-        ana.wait_for_posts(["/remind me"])
-        self.assertEqual(self.unread(), {"geral"})
 
     def test_a_marked_reply_is_new_in_its_channel_until_its_thread_is_opened(self):
         self.act("bia", "set", setting="finalidade", value="equipe")

@@ -17,16 +17,6 @@ LOSE_CONNECTION_AFTER_SETUP = """
     };
 """
 
-HOLD_UPGRADE = """
-    const original = window.fetch;
-    window.fetch = async (url, options) => {
-        const response = await original(url, options);
-        if (!String(url).endsWith('api/check_link')) return response;
-        return Response.json({ ...(await response.json()), takes_settings: false });
-    };
-"""
-"""Makes the board say what it says at level 25."""
-
 SCHOOL = {"finalidade": "escola", "contato": "professores", "limite_ritmo": True, "provas_dias": 185}
 
 
@@ -59,14 +49,6 @@ class SetupTests(SchoolCase):
         self.head.run(LOSE_CONNECTION_AFTER_SETUP)
         click(self.head, "#setup > button")
         self.head.wait_until_gone("#setup")
-        self.assert_whole_school()
-
-    def test_it_is_finished_step_by_step_while_an_upgrade_is_held(self):
-        self.head.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": HOLD_UPGRADE})
-        self.fill_in("equipe")
-        self.head.expect_text("#purposes").not_to_contain("guests")
-        click(self.head, "#setup [value=escola]", "#setup > button")
-        self.head.find("#invite-shortcut")
         self.assert_whole_school()
 
     def test_pupils_earlier_channel_does_not_keep_the_contact_rule_off(self):

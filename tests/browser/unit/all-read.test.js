@@ -9,9 +9,9 @@ import { load, newStore } from './page.js';
 const { markAllRead } = await load('features/sidebar/all-read');
 
 /** Marks 600 unread channels as read, of which 400 have a marked thread. Returns the counts of the writes. */
-async function clear(t, { level = 26, answer = {}, waiting = [] }) {
+async function clear(t, { answer = {}, waiting = [] }) {
   const board = fakeBoard(t, { set: {}, mark_read: () => answer });
-  const store = Object.assign(newStore(0), { isLoaded: true, settings: { canais: {} }, upgradeLevel: level });
+  const store = Object.assign(newStore(0), { isLoaded: true, settings: { canais: {} } });
   store.channels.clear();
   for (let number = 0; number < 600; number += 1) {
     store.channels.set(`c${number}`, 2);
@@ -35,10 +35,6 @@ test('all positions and marks share a few writes', async (t) => {
   const { counts, first } = await clear(t, {});
   assert.deepEqual(counts, { mark_read: 2, set: 0, outbox: 0 });
   assert.deepEqual([first.unmark, first.positions.split('\n')[0]], [true, '- 0 2 c0']);
-});
-
-test('a board that holds its upgrade gets them one by one', async (t) => {
-  assert.deepEqual((await clear(t, { level: 25 })).counts, { mark_read: 0, set: 600, outbox: 400 });
 });
 
 for (const answer of [REFUSED, UNAVAILABLE]) {

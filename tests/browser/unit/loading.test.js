@@ -72,12 +72,14 @@ async function loaded(t, replaced = assert.fail) {
 test('a page that gets the focus learns that a held upgrade is finished, and then stops asking', async (t) => {
   const { mock } = t.mock.method(globalThis, 'addEventListener');
   const { board, store } = await loaded(t);
+  const { NEWEST_LEVEL } = await load('basics/limits');
   const [, focus] = mock.calls.find((call) => call.arguments[0] === 'focus').arguments;
-  board.answers.unread = { conversations: [], level: 26 };
+  await store.count(async () => ({ conversations: [], level: NEWEST_LEVEL - 1 }));
+  board.answers.unread = { conversations: [], level: NEWEST_LEVEL };
   for (const requests of [['unread'], []]) {
     focus();
     await board.pass(30, 3);
-    assert.deepEqual([board.takeOperations(), store.supports('GUEST')], [requests, true]);
+    assert.deepEqual([board.takeOperations(), store.upgradeLevel], [requests, NEWEST_LEVEL]);
   }
 });
 

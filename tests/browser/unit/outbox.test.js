@@ -72,7 +72,7 @@ test('a tab that reconnects leaves a post to the tab that holds its unstored fil
   assert.deepEqual([first.sent, second.refused], [['foto'], []]);
 });
 
-test('an anonymous post is stored where 1.5.0 finds it, and its public id does not name the browser', async (t) => {
+test('an anonymous post is stored where the previous release finds it, and its public id does not name the browser', async (t) => {
   const { outbox, sent } = open(t, 'iara');
   outbox.add({ to: '#duvidas', text: 'why?', isAnonymous: true });
   assert.deepEqual(['outbox', 'anonymous-outbox'].map((kind) => local.keys(`${kind}/iara/`).length), [0, 1]);

@@ -102,24 +102,27 @@ test("a conversation's latest post follows its edits, and is read again after a 
   assert.equal(store.latest.size, 1);
 });
 
+// Between releases, the page may have no new ability to ask for.
+Object.assign((await load('basics/first-levels')).FIRST_LEVELS, { novelty: 27 });
+
 test('the count tells the level of the board', async () => {
-  for (const [level, expected] of [[25, false], [26, true]]) {
+  for (const [level, expected] of [[26, false], [27, true]]) {
     const store = newStore(0);
     await store.count(async () => ({ conversations: [], level }));
-    assert.equal(store.supports('preview_removal'), expected);
+    assert.equal(store.supports('novelty'), expected);
   }
 });
 
 test('an offline copy tells the level until the board does, and one from 1.4.0 opens without it', async () => {
   const { fields, ...copy } = newStore(0).snapshot([]);
   delete fields.upgradeLevel;
-  for (const [stored, expected] of [[{ upgradeLevel: 26 }, true], [{ hasLevel24: true }, false]]) {
+  for (const [stored, expected] of [[{ upgradeLevel: 27 }, true], [{ hasLevel24: true }, false]]) {
     const store = new Store('Zé Sá', newStorage());
     store.restore({ ...copy, fields: { ...fields, ...stored } });
-    assert.deepEqual([store.exists(NAME), store.supports('preview_removal')], [true, expected]);
-    await store.count(async () => ({ conversations: [], level: 25 }));
+    assert.deepEqual([store.exists(NAME), store.supports('novelty')], [true, expected]);
+    await store.count(async () => ({ conversations: [], level: 26 }));
     store.restore({ ...copy, fields: { ...fields, ...stored } });
-    assert.equal(store.supports('preview_removal'), false);
+    assert.equal(store.supports('novelty'), false);
   }
 });
 

@@ -580,7 +580,7 @@ export class Chat {
     conversation.keepsMark = true;
     if (board.unread.marked(name).includes(chain?.first)) this.sender.setThreadUnread(name, chain.first, false);
     // The marks in a team's channel have become saved posts.
-    else if (conversation.foldsReplies && board.supports('save')) this.sender.unmarkThreads(name);
+    else if (conversation.foldsReplies) this.sender.unmarkThreads(name);
   }
 
   /** Shows the button above the field: to unread posts here, to the end, or to what is unread elsewhere. */

@@ -3,13 +3,4 @@
 
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
-  CHANNELS_ENROL_IN_BATCHES: 26,
-  GUEST: 26,
-  LONGER_MUTES_KEPT: 26,
-  STARRED_CHANNEL: 26,
-  close_poll: 26,
-  mark_read: 26,
-  preview_removal: 26,
-  save: 26,
-  schedule: 26,
 };

@@ -29,6 +29,9 @@ export const NORMALIZED_CHARACTERS_MAX = 512;
 // core/formatting/tables.py
 export const COLUMNS_MAX = 100;
 
+// core/levels.py
+export const NEWEST_LEVEL = 27;
+
 // core/limits.py
 export const FILE_NAME_BYTES_MAX = 1024;
 export const FILES_PER_POST = 20;

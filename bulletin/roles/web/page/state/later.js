@@ -14,9 +14,6 @@ export const destinationOf = ({ channel, dst }) => (channel ? `#${channel}` : `@
 /** @param {import('../model/pending.js').Target} post */
 export const savedKey = (post) => post.seq + destinationOf(post);
 
-/** @param {Store} store Whether the user can save and schedule posts. */
-export const hasLater = (store) => store.proven && store.supports('schedule');
-
 /**
  * Returns the keys of the saved posts, as they will be after the user's changes.
  * @type {(store: Store, changes: PostChange[]) => Set<string>}

@@ -6,6 +6,7 @@ import {
 } from '../api/ask.js';
 import { loadInBatch } from '../api/batch.js';
 import { coalesced } from '../basics/coalesced.js';
+import { NEWEST_LEVEL } from '../basics/limits.js';
 import { spread } from '../basics/spread.js';
 import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
 import { erasedAmong } from '../model/names/erased.js';
@@ -79,7 +80,7 @@ export class Loader {
     store.onChange((change) => this.#follow(change));
     reloadWhenSightChanges(store, this.reloadSoon);
     // No event says that a held upgrade is finished, but the count has the board's level.
-    addEventListener('focus', () => store.isLoaded && !store.supports('GUEST') && this.recountSoon());
+    addEventListener('focus', () => store.isLoaded && store.upgradeLevel < NEWEST_LEVEL && this.recountSoon());
     onEtcdFull(() => this.#loadLocally());
   }
 

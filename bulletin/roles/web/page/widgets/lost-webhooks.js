@@ -16,14 +16,12 @@ const say = sentenceTable({
 
 /**
  * Returns the webhooks that somebody's removal would revoke. A failure must not prevent an urgent removal.
- * @param {import('../state/store.js').Store} board
  * @param {string} person
  * @param {string} [channel] Without it, these are all their webhooks.
  * @param {SettingValues['papel']} [role] The role that they get instead of being removed.
  * @returns {Promise<Replies.Webhook[]>}
  */
-export async function fetchLostWebhooks(board, person, channel, role) {
-  if (!board.supports('preview_removal')) return []; // Such a board revokes none.
+export async function fetchLostWebhooks(person, channel, role) {
   const preview = await read('preview_removal', { channel, members: [person], role }).catch(ignoreFailure);
   return preview?.webhooks ?? [];
 }

@@ -65,7 +65,7 @@ export function personView(admin, person, back) {
   const revoke = (setting, button) => admin.attempt(async () => {
     const staysTeacher = person.administrator && person.may_invite; // either role is enough
     const details = staysTeacher ? [] : await lastTeacherWarning(admin.user, [name]);
-    const lost = setting === 'administrador' ? await fetchLostWebhooks(admin.account.board, name, undefined, 'membro') : [];
+    const lost = setting === 'administrador' ? await fetchLostWebhooks(name, undefined, 'membro') : [];
     const webhooks = webhookOffer(lost, name);
     details.push(...webhooks.details);
     const send = async () => {

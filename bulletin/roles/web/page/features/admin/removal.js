@@ -12,23 +12,12 @@ import { say } from './sentences.js';
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
- * @param {string} name
- * @returns {Promise<Pick<Replies.RemovalPreview, 'webhooks' | 'invitations' | 'has_code'>>}
- */
-async function previewRemoval(admin, name) {
-  if (admin.account.board.supports('preview_removal')) return read('preview_removal', { members: [name] });
-  const { webhooks } = await read('webhooks', { user: admin.user });
-  return { webhooks: webhooks.filter(({ creator }) => creator === name), invitations: [] };
-}
-
-/**
- * @param {import('./dialog.js').AdminDialog} admin
  * @param {Replies.Profile} person
  * @param {() => Promise<unknown>} deletePosts Deletes the person's recent posts.
  */
 export async function askForRemoval(admin, person, deletePosts) {
   const [preview, warning] = await Promise.all([
-    previewRemoval(admin, person.name),
+    read('preview_removal', { members: [person.name] }),
     lastTeacherWarning(admin.user, [person.name], undefined, true),
   ]);
   const values = { name: shownName(person) };

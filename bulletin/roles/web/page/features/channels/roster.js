@@ -118,7 +118,7 @@ export class Roster {
     const muted = byDisplayName(Object.keys(until).filter((user) => until[user] > Date.now() / 1000));
     this.muted.hidden = !moderates && !muted.length;
     this.muted.querySelector('.add').hidden = !moderates;
-    this.#longerStays.hidden = !moderates || !muted.length || !board.supports('LONGER_MUTES_KEPT');
+    this.#longerStays.hidden = !moderates || !muted.length;
     this.deletion.label.hidden = !board.settings.administrador;
     this.#fill(this.muted, muted, (user) => until[user], (user) => this.#mutedRow(user, until[user]));
   }
@@ -227,7 +227,7 @@ export class Roster {
    */
   #askToChangeRole = async (user, before, after) => {
     const { board, source: { channel, settings } } = this.view;
-    const webhooks = webhookOffer(await fetchLostWebhooks(board, user, channel, after), user);
+    const webhooks = webhookOffer(await fetchLostWebhooks(user, channel, after), user);
     const promotionHelp = sayOfModeration(after === 'dono' ? 'ownerHelp' : 'moderatorHelp');
     question({
       title: sayOfModeration('roleQuestion', { name: displayName(user), role: say(ROLES[after]) }),
@@ -255,7 +255,7 @@ export class Roster {
   async #remove(user) {
     const { board, source: { channel, settings } } = this.view;
     if (settings.espaco) return removeFromSpace(channel, user);
-    const webhooks = webhookOffer(await fetchLostWebhooks(board, user, channel), user);
+    const webhooks = webhookOffer(await fetchLostWebhooks(user, channel), user);
     const send = () => this.#set(channel, 'papel', user, null, webhooks.fields());
     const losesOnlyRole = !settings.privado && !this.#isGuest(user) && !webhooks.details.length;
     if (losesOnlyRole) return attempt(this.members, this.view, send);
@@ -295,12 +295,9 @@ export class Roster {
 
   /** @param {string} channel */
   #add(channel) {
-    const { board, board: { user }, source } = this.view;
-    return source.settings.espaco || board.supports('CHANNELS_ENROL_IN_BATCHES')
-      ? this.#sendChosen(channel, this.toAdd, ROLES_PER_REQUEST_MAX, (members) =>
-        write('set_roles', { user, space: channel, members }))
-      : this.#sendChosen(channel, this.toAdd, 1, ([which]) =>
-        write('set', { user, channel, setting: 'papel', which, value: 'membro' }));
+    const { user } = this.view.board;
+    return this.#sendChosen(channel, this.toAdd, ROLES_PER_REQUEST_MAX, (members) =>
+      write('set_roles', { user, space: channel, members }));
   }
 
   /** @param {string} channel */

@@ -34,7 +34,7 @@ export const preview = (spaces, describe = () => []) =>
  */
 export async function webhookOfferFor({ admin }, member, spaces) {
   const channels = new Set(spaces.flatMap((space) => space.channels));
-  const all = member && member !== admin.user ? await fetchLostWebhooks(admin.account.board, member) : [];
+  const all = member && member !== admin.user ? await fetchLostWebhooks(member) : [];
   return webhookOffer(all.filter(({ channel }) => channels.has(channel)), member);
 }
 

@@ -8,7 +8,6 @@ import { keepingTypedMention } from '../../model/formatting/mention.js';
 import { displayName } from '../../model/names/directory.js';
 import { isSamePost } from '../../model/pending.js';
 import { placeKey } from '../../model/places.js';
-import { hasLater } from '../../state/later.js';
 import { BLANK, hasContent } from '../../state/writing/draft.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
@@ -175,7 +174,7 @@ export class Composer {
       return drafts.update(place, { audience: 'anonymous' }); // which renders again
     }
     patch(find('composer'), { 'data-audience': draft.audience });
-    patch(find('send-later'), { hidden: !hasLater(this.board) });
+    patch(find('send-later'), { hidden: !this.board.proven });
     this.scheduled.show(this.name);
     this.attachments.show();
     this.showStranded();

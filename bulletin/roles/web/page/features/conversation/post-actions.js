@@ -12,7 +12,7 @@ import { hasClasses, isAmongColleagues, isTeam } from '../../model/names/teacher
 import { targetOf, withChanges } from '../../model/pending.js';
 import { rootOf } from '../../model/places.js';
 import { isReminder, place, writtenAt } from '../../model/posts.js';
-import { hasLater, savedAfter, savedKey } from '../../state/later.js';
+import { savedAfter, savedKey } from '../../state/later.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { orOfferReload } from '../../widgets/lazy.js';
@@ -80,9 +80,9 @@ export class PostActions {
       markUnread:
         (!chain || marksThread) && isCounted && (() => this.#markUnread(asked ?? post, conversation)),
       [isSaved ? 'unsave' : 'savePost']:
-        hasLater(board) && (() => this.sender.change('save', post, { remove: isSaved })),
+        board.proven && (() => this.sender.change('save', post, { remove: isSaved })),
       remind:
-        hasLater(board) &&
+        board.proven &&
         (async () => (await orOfferReload(import('../later/remind.js')))?.askToRemind(board, post)),
       seenBy:
         moderates &&
@@ -155,7 +155,7 @@ export class PostActions {
   /** @param {Post} post Returns the function that closes or reopens its poll, if the user may. */
   pollSwitch(post) {
     const { board, sender, topic } = this;
-    if (!board.supports('close_poll') || !(topic.moderates || board.isOwn(post))) return undefined;
+    if (!(topic.moderates || board.isOwn(post))) return undefined;
     return () => sender.change('close_poll', post, { reopen: Boolean(post.enquete?.encerrada) });
   }
 

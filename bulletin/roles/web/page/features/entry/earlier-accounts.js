@@ -12,11 +12,11 @@ const say = sentenceTable({
 });
 
 /** @param {Replies.LinkChecked} checked */
-export function earlierAccounts({ accounts = [], account_count: count = 0, takes_settings: canRemove }) {
+export function earlierAccounts({ accounts = [], account_count: count = 0 }) {
   // Neither answer is a safe default: the accounts may be a stranger's, or those of a class.
   const [remove, keep] = ['remove', 'keep'].map((answer) =>
     element('input', { type: 'radio', name: 'earlier_accounts', id: `${answer}-accounts`, required: true }));
-  remove.disabled = !canRemove || count > SETUP_REMOVALS_MAX;
+  remove.disabled = count > SETUP_REMOVALS_MAX;
   keep.checked = remove.disabled;
   const rows = accounts.map((name) => element('li', {}, element('bdi', {}, name)));
   const field = element('fieldset', { id: 'earlier-accounts', className: 'choice affected' },

@@ -39,22 +39,6 @@ async function proposedChannelPolicy(hasAdministrator) {
 }
 
 /**
- * While an upgrade is held, the setup takes no further settings, so they follow it one by one.
- * @param {string} user
- * @param {string} channel The board's first one.
- * @param {[SettingName, any][]} settings
- * @param {Replies.Webhook[]} revoked
- */
-async function finishStepByStep(user, channel, settings, revoked) {
-  for (const { id: webhook, channel: place } of revoked) {
-    await insist(() => write('revoke_webhook', { user, channel: place, webhook })).catch(ignoreRefusal);
-  }
-  for (const [setting, value] of settings) {
-    await insist(() => write('set', { user, setting, value, ...(setting === 'anuncios' && { channel }) }));
-  }
-}
-
-/**
  * People may have used the board before its setup. This asks who of them teaches, and says what is read-only.
  * @param {string} user
  * @param {ReturnType<typeof purposeChoice>} choice
@@ -83,7 +67,7 @@ const explain = (id, title, help) =>
  * @param {string} knownUser Who is logged in in this browser, if anybody.
  */
 export async function setUp({ key }, checked, knownUser) {
-  const { webhooks = [], takes_settings: takesSettings } = checked;
+  const { webhooks = [] } = checked;
   const about = await insist(() => read('about'));
   // A later setup link only lets a locked-out administrator back in.
   const isFirst = !about.has_administrator;
@@ -98,17 +82,9 @@ export async function setUp({ key }, checked, knownUser) {
   // This form has a field for the policy, so a school's proposal is made there.
   const choice = purposeChoice({ politica: 'convite' }, (purpose) => {
     if (purpose === 'escola') policies.querySelector('[value=convite]').checked = true;
-  }, () => Boolean(takesSettings) && policies.querySelector('[value=convite]').checked, true);
+  }, () => policies.querySelector('[value=convite]').checked, true);
   const earlier = earlierWebhooks(webhooks);
   const accounts = earlierAccounts(checked);
-  const revokes = () => isFirst && earlier.revokes();
-  /**
-   * The purpose is last, so that the board's settings propose the rest again if single steps are interrupted.
-   * @returns {[SettingName, any][]}
-   */
-  const furtherSettings = () => [['limite_ritmo', true], ...choice.accepted(),
-    ...(isFirst ? [/** @type {[SettingName, any]} */ (['finalidade', choice.purpose()])] : [])];
-  let channel = '';
   /** @param {HTMLFormElement} form */
   const submit = async (form) => {
     const answers = new FormData(form);
@@ -118,12 +94,13 @@ export async function setUp({ key }, checked, knownUser) {
       throw new Refused({ description: sayPurpose('needsPasswords') });
     }
     const user = name.value === knownUser ? knownUser : name.value.trim().normalize();
-    channel = await firstChannel();
+    const channel = await firstChannel();
     if (objection(password.value) && !(await hasPassword(user))) {
       throw blame(password, objection(password.value));
     }
-    const further = takesSettings
-      && { ...Object.fromEntries(furtherSettings()), revoke_webhooks: revokes(), ...accounts.fields() };
+    const further = { limite_ritmo: true, ...Object.fromEntries(choice.accepted()),
+      ...(isFirst && { finalidade: choice.purpose() }), revoke_webhooks: isFirst && earlier.revokes(),
+      ...accounts.fields() };
     try {
       await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(),
         ...Object.fromEntries(answers), ...further, channel, conferir: true });
@@ -166,7 +143,6 @@ export async function setUp({ key }, checked, knownUser) {
   const texts = { title: say('setupTitle'), help: say('setupHelp'), action: say('setUp') };
   const user = await showScreen({ id: 'setup', ...texts, fields, mayCancel: Boolean(knownUser), submit });
   try {
-    if (!takesSettings) await finishStepByStep(user, channel, furtherSettings(), revokes() ? webhooks : []);
     if (isFirst) await reviewEarlierUse(user, choice);
   } catch (error) {
     await explain('not-saved', sayPurpose('notSaved'), sayPurpose('notSavedHelp', { reason: reason(error) }));

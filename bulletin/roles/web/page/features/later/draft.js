@@ -10,7 +10,6 @@ import { withLines } from '../../model/files.js';
 import { keepingTypedMention } from '../../model/formatting/mention.js';
 import { usualTimes } from '../../model/local-time.js';
 import { parsePlace } from '../../model/places.js';
-import { hasLater } from '../../state/later.js';
 import { BLANK, isSame, toEntry } from '../../state/writing/draft.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
@@ -71,8 +70,8 @@ export function askToSchedule(source) {
  */
 export function askAboutRemindCommand(source, postAsText) {
   const { board, board: { user }, drafts, place } = source;
-  if (!hasLater(board)) {
-    const help = say(board.proven ? 'needsUpgrade' : 'needsPassword');
+  if (!board.proven) {
+    const help = say('needsPassword');
     const send = () => closeAnd(postAsText);
     return question({ title: say('textQuestion'), help, button: say('postAsText'), send, focusesCancel: true });
   }

@@ -25,7 +25,6 @@ export const say = sentenceTable({
   postAsText: 'Post as text',
   textQuestion: 'Post this as text?',
   needsPassword: 'This sets no reminder, because reminders need a password. You can set one in your profile.',
-  needsUpgrade: 'This sets no reminder, because the board’s upgrade is not finished.',
   noSaved: 'You have no saved posts.',
   unavailable: 'This post was deleted, or you can no longer read it.',
   removed: 'Removed from your saved posts.',

@@ -62,7 +62,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
     return button(action, async () => {
       const demotes = action === 'demote';
       const shown = demotes ? await staffWarning(board, settings, name) : details;
-      const webhooks = webhookOffer(demotes ? await fetchLostWebhooks(board, name, channel, 'membro') : [], name);
+      const webhooks = webhookOffer(demotes ? await fetchLostWebhooks(name, channel, 'membro') : [], name);
       const send = async () => {
         await write('set', { user: board.user, channel: space || channel, setting, which: name, value: value(),
           ...webhooks.fields() });
@@ -72,7 +72,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
     });
   };
   const remove = async () => {
-    const webhooks = webhookOffer(await fetchLostWebhooks(board, name, channel), name);
+    const webhooks = webhookOffer(await fetchLostWebhooks(name, channel), name);
     const send = async () => {
       await write('set', { user: board.user, channel, setting: 'papel', which: name, ...webhooks.fields() });
       toast(say('saved'));

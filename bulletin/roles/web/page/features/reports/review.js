@@ -240,7 +240,6 @@ export class ReviewDialog {
       outcome.textContent = say('muted', names);
     };
     const title = say(channel ? 'muteInChannel' : 'muteOnBoard', names);
-    const help = board.supports('LONGER_MUTES_KEPT') ? say('longerStays') : '';
-    question({ title, help, details: [duration], button: say('mute'), send });
+    question({ title, help: say('longerStays'), details: [duration], button: say('mute'), send });
   }
 }

@@ -42,7 +42,7 @@ export function offerStar(board) {
     const setting = settingFor(name);
     const which = name.slice(1);
     const isStarred = Object.hasOwn(board.settings[setting] ?? {}, which);
-    const isOffered = which && board.ready && board.supports('STARRED_CHANNEL') && !board.isArchived(name);
+    const isOffered = which && board.ready && !board.isArchived(name);
     patch(button, { hidden: !isOffered || board.isErased(name), 'aria-pressed': isStarred });
     button.onclick = () => write('set', { user: board.user, setting, which, value: isStarred ? null : true })
       .catch((error) => toast(say('starFailed', { reason: reason(error) })));

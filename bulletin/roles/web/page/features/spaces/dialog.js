@@ -126,7 +126,7 @@ export class SpaceDialog extends TabbedDialog {
       read('links', { space }).catch(ignoreFailure),
       board.spaces.has(space) ? read('settings', { channel: space, brief: true }).catch(ignoreFailure) : null,
       lastTeacherWarning(user, [which], space),
-      fetchLostWebhooks(board, which, space),
+      fetchLostWebhooks(which, space),
     ]);
     const isArchived = board.spaces.has(space) ? board.archived.has(space) : this.settings.arquivado;
     const hasLinks = reply?.links.length !== 0 && !isArchived;
@@ -137,8 +137,7 @@ export class SpaceDialog extends TabbedDialog {
       await write('set', { user, channel: space, setting: 'papel', which, value: null, ...webhooks.fields() });
       if (!replaces.checked) return this.reload();
       // As an administrator's own, the new link would be able to do more than a teacher's.
-      const keepsCreator = board.settings.administrador && board.supports('preview_removal');
-      const old = keepsCreator ? (await read('links', { space })).links : [];
+      const old = board.settings.administrador ? (await read('links', { space })).links : [];
       const like = (old.find((each) => each.creates_accounts) ?? old[0])?.id;
       const link = await createLink(this, { kind: 'join', space, replace: true, like });
       replaces.closest('dialog')?.close();

@@ -9,7 +9,7 @@ import { authorOf } from './teachers.js';
 export const isByGuest = (post) => Boolean(authorOf(post)?.guest);
 
 /** @param {Store} board */
-export const admitsGuests = (board) => board.supports('GUEST') && board.settings.politica === 'convite';
+export const admitsGuests = (board) => board.settings.politica === 'convite';
 
 /**
  * Whether a private conversation has a guest on either side. It then needs a channel in common.

@@ -55,7 +55,7 @@ async function save({ user, unread }, { key, name, root, generation, seq }) {
  * @param {string[]} unmarked All channels with threads that are marked as unread, to remove those marks.
  */
 export async function saveTogether(store, unmarked = []) {
-  if (!store.isLoaded || !store.proven || !store.supports('mark_read')) return false;
+  if (!store.isLoaded || !store.proven) return false;
   const { user, unread: { positions } } = store;
   const unsaved = positions.unsaved().filter(({ root }) => root === undefined).map(({ name }) => name);
   const names = [...new Set([...unmarked, ...unsaved])];
