@@ -264,7 +264,7 @@ async def set_roles(
 
 
 async def _enrol_in_batches(board: Board, channel: str, users: Sequence[str]) -> bool:
-    """Add members, and return True. Below level 26, only a space takes batches."""
+    """Add members, and return True. A group, or a channel in a space, takes no batches."""
     try:
         added = await board.set_roles(channel, dict.fromkeys(users, MEMBER))
     except Refused as refused:

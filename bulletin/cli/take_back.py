@@ -5,9 +5,8 @@ from typing import TYPE_CHECKING, Final
 
 from bulletin.cli.later import show_as_notices
 from bulletin.cli.output import CommandContext, format_time
-from bulletin.client.connection import Refused
 from bulletin.core.board.access.grants import GrantKind
-from bulletin.core.errors import N_, Code
+from bulletin.core.errors import N_
 from bulletin.core.input_checks.yes_no import NO_ANSWERS, YES_ANSWERS
 from bulletin.core.operations.logins import Grant
 from bulletin.i18n import UserError
@@ -46,12 +45,7 @@ _RESET_ADVICE: Final = N_(
 
 async def _list_scheduled(host: CommandContext) -> None:
     """Print the posts that a new password or the end of all logins stops."""
-    try:
-        scheduled = (await host.board.later()).scheduled
-    except Refused as refused:
-        if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # Level 25 has none.
-            raise
-        return
+    scheduled = (await host.board.later()).scheduled
     if posts := [post for post in scheduled if post.receiver != host.board.user]:
         show_as_notices(host.show, _SCHEDULED_ADVICE, posts)
 

@@ -242,38 +242,26 @@ class ConversationOperations(DirectoryOperations):
         else:
             page = await self.page(Stream(StreamKind.CHANNEL, channel), limit=1)
             heads = {self.spelled(channel): page.head}
-        positions, marks = {}, {}
+        positions, unmarks = {}, False
         for state in (await self.unread_state()).conversations or ():
             # A channel's count leaves out some replies, so only its head says how far to go.
             last = max(state.ranges, default=0) if state.private else heads.get(state.name) or 0
             if (channel is None or state.name in heads) and (last > state.read or state.marked):
                 positions[state.name] = state.generation, max(last, state.read)
-                marks[state.name] = state.marked
-        await self._save_positions(positions, marks)
+                unmarks |= bool(state.marked)
+        await self._save_positions(positions, unmarks=unmarks)
         return [name for name in positions if name in heads]
 
-    async def _save_positions(
-        self, positions: Mapping[str, tuple[int, int]], marks: Mapping[str, Iterable[int]]
-    ) -> None:
-        """Save read positions, and remove the marks as unread from these threads of the same channels."""
+    async def _save_positions(self, positions: Mapping[str, tuple[int, int]], *, unmarks: bool) -> None:
+        """Save read positions. With ``unmarks``, also remove the marks as unread from their threads."""
         lines = _position_lines(positions)
-        try:
-            for start in range(0, len(lines), POSITIONS_PER_WRITE_MAX):
-                text = "\n".join(lines[start : start + POSITIONS_PER_WRITE_MAX])
-                await self.ask(MarkRead(self.user, text, unmarks=any(marks.values())), Noted)
-        except Refused as refused:
-            if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # Level 25 takes them one by one.
-                raise
-            for name, (generation, seq) in positions.items():
-                await self.ask(
-                    SetSetting(self.user, READ_POSITION, "", name, seq, generation=generation), Noted
-                )
-                for root in marks.get(name, ()):
-                    await self.mark_thread_unread(PermanentName(name), root, remove=True)
+        for start in range(0, len(lines), POSITIONS_PER_WRITE_MAX):
+            text = "\n".join(lines[start : start + POSITIONS_PER_WRITE_MAX])
+            await self.ask(MarkRead(self.user, text, unmarks=unmarks), Noted)
 
     async def save_positions(self, positions: Mapping[str, tuple[int, int]]) -> None:
         """Save the generation and ``seq`` of read positions, by conversation. A higher stored one stays."""
-        await self._save_positions(positions, {})
+        await self._save_positions(positions, unmarks=False)
 
     async def seen_by(self, channel: str, seq: int) -> SeenBy:
         """Return who has not reached a post of a private announcement channel. Only its moderators may."""

@@ -127,11 +127,7 @@ class SpaceOperations(DirectoryOperations):
         for start in range(0, len(users) or 1, requests.ROLES_PER_REQUEST_MAX):
             batch = users[start : start + requests.ROLES_PER_REQUEST_MAX]
             request = PreviewRemoval(_LEVEL, self.user, channel, batch, str(wire_value(ROLE, role) or ""))
-            try:
-                found += (await self.ask(request, RemovalPreview)).webhooks
-            except Refused as refused:
-                if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # Level 25 revokes none.
-                    raise
+            found += (await self.ask(request, RemovalPreview)).webhooks
         return found
 
     async def reset_space(self, space: str) -> None:

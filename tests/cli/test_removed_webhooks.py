@@ -79,13 +79,3 @@ class RemovedWebhookTests(ConversationTestCase):
     def test_sync_keeps_them_with_the_option_and_names_what_a_removal_revokes(self):
         self.sync("--yes --keep-webhooks", "7A,bia,member", named=[], remaining=["notas", "agenda"])
         self.sync("--yes --remove-missing", "", named=["notas"], remaining=["agenda"])
-
-    def test_commands_work_and_revoke_nothing_while_an_upgrade_is_held(self):
-        self.patch(self.board.leader.replica.board, "level", 25)
-        kept = {"named": [], "remaining": ["notas", "agenda"]}
-        self.sync("--yes", "7A,bia,moderator", **kept)
-        for line in (
-            *("space member 7A bia", "channel clube moderator bia", "channel clube remove bia"),
-            *("space move-in 7A clube --yes", "space remove 7A bia"),
-        ):
-            self.check(line, **kept)

@@ -4,18 +4,12 @@ import json
 from collections import Counter
 
 from bulletin.core.board.settings import CHANNEL_SHARE
-from bulletin.core.levels import SERVED_LEVEL
 from tests.support.command_test_case import CoreCommandTestCase
-from tests.support.core_backed_board import CoreBoard
 
 
 class UnreadCase(CoreCommandTestCase):
-    level = None
-
     def setUp(self):
         super().setUp()
-        if self.level:
-            self.board = self.sockets.board = CoreBoard(newest_level=self.level)
         self.ana = self.log_in()
         self.bia = {"user": "bia", "token": self.board.account("bia")}
         self.board.configure(CHANNEL_SHARE, 2000)
@@ -102,12 +96,3 @@ class ClearingTests(UnreadCase):
         self.board.do("publish", **here, message="prova")
         self.run_command("unread", "--clear")
         self.assertEqual(self.screen.console.err.getvalue().decode().count("mural"), 1)
-
-
-class HeldUpgradeTests(ClearingTests):
-    level = SERVED_LEVEL
-
-    def test_positions_are_saved_one_by_one(self):
-        self.fill(3, marks=1)
-        requests = self.requests("--clear")
-        self.assertEqual((requests["SetSetting"], requests["MarkThreadUnread"]), (3, 1))

@@ -1,6 +1,5 @@
 """Listens at the proxy as a stranger, while the script runs every operation."""
 
-import attrs
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -15,12 +14,10 @@ from bulletin.core.wire.publications import (
     HEADS_TOPIC,
     WAKE_UP_NAME,
     ChangeNotice,
-    Head,
     Heads,
-    Presence,
     Published,
 )
-from tests.generated.board import OPERATOR, AwkwardBoard, CheckedBoard, Refused, Request
+from tests.generated.board import OPERATOR, AwkwardBoard, Refused, Request
 from tests.generated.script import SCENES
 from tests.support.id_tokens import PROVIDER
 
@@ -130,23 +127,6 @@ class StrangerTests(SynchronousTestCase):
         self.assertEqual({topic for topic, _ in board.heard}, {HEADS_TOPIC, CHANGES_TOPIC})
         self.assertEqual(
             {text for _, body in board.heard for text in texts_in(msgpack.unpackb(body))}, KEYWORDS
-        )
-
-    def test_closed_board_publishes_names_as_the_previous_release_while_the_upgrade_is_held(self):
-        board, heard = CheckedBoard(level=25), []
-        board.register("ana", "bia")
-        board.do("ana", "channel", channel="geral")
-        board.do(OPERATOR, "set", setting=POLICY, value=INVITE_ONLY)
-        board.server.publish = lambda published: heard.extend(publications.read(*each) for each in published)
-        board.do("ana", "present")
-        board.do("ana", "publish", channel="geral", message="oi")
-        board.do("ana", "edit", channel="geral", seq=1, message="olá")
-        board.set("ana", "bloqueado", which="bia")
-        head = Head(StreamKind.CHANNEL, "geral", 1)
-        notices = ChangeNotice((head,), 0, 0), ChangeNotice((), 0, 0, people=("ana",))
-        self.assertEqual(
-            {attrs.evolve(each, clock=0, timestamp=0) for each in heard},
-            {Presence("ana", 0, 0), Heads((head,), 0, 0), *notices},
         )
 
     def test_open_board_names_no_private_channel_or_protected_inbox(self):

@@ -42,21 +42,11 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {
-    "11.for_guests": "`CreateLink` needs level 26 for it",
-    "11.channels": "`CreateLink` needs level 26 for it",
-    "11.until": "`CreateLink` needs level 26 for it",
-    "13.is_guest": "`ImportUser` needs level 26 for it",
-    "62.join_as": "`SetProvider` needs level 26 for it",
-    **dict.fromkeys(map(str, range(110, 119)), "its operation, or the post that it sends, needs level 26"),
-    "104": "`MarkRead` needs level 26",
-    "1.setup_settings": "`SetUp` needs level 26 for it",
-    "1.revokes_webhooks": "`SetUp` needs level 26 for it",
-    "1.removed_accounts": "`SetUp` needs level 26 for it",
-    "30.like": "`CreateLink` needs level 26 for it",
-    "29.keeps_webhooks": "`SetRoles` needs level 26 for it",
-}
-"""The command kinds and payload fields that would crash the previous release, and why it never gets them."""
+LOG_ADDITIONS = {}
+"""The command kinds and payload fields that would crash the previous release, and why it never gets them.
+
+For example: ``"30.like": "`CreateLink` needs level 27 for it"``.
+"""
 
 
 class RollingUpgradeTests(SynchronousTestCase):

@@ -64,10 +64,6 @@ class NoServerError(UserError):
     """No server is running in the data directory."""
 
 
-class UnsupportedError(UserError):
-    """The board's version or level lacks an operation."""
-
-
 class EvidenceError(UserError):
     """An open or kept report prevents an erasure."""
 
@@ -216,8 +212,7 @@ async def send_request(admin: Admin, request: Write | Query) -> Result:
             suggestion = None
             if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
                 suggestion = await closest_user(request.user, partial(find_people, admin))
-            error = UnsupportedError if refusal.code is Code.UNKNOWN_OPERATION else UserError
-            error = EvidenceError if refusal.reason is Reason.HAS_EVIDENCE else error
+            error = EvidenceError if refusal.reason is Reason.HAS_EVIDENCE else UserError
             raise error(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
     raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
 

@@ -2,7 +2,6 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Final
 
@@ -11,7 +10,6 @@ import attrs
 from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
-    UnsupportedError,
     fetch_accounts,
     fetch_administrators,
     fetch_people_pages,
@@ -100,11 +98,9 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
 
 
 async def _preview_removal(admin: Admin, names: Sequence[str], role: str = "") -> RemovalPreview:
-    with suppress(UnsupportedError):  # Level 25 has no preview.
-        reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names), role))
-        assert isinstance(reply, RemovalPreview)
-        return reply
-    return RemovalPreview(())
+    reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names), role))
+    assert isinstance(reply, RemovalPreview)
+    return reply
 
 
 async def _lost_webhooks(admin: Admin, names: Sequence[str]) -> list[Webhook]:

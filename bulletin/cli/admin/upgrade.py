@@ -3,7 +3,6 @@
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import ask_leader
-from bulletin.cli.admin.diagnosis.exposure import NO_POLICY, lacks_policy
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, has_mixed_builds, next_step
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import command
@@ -29,7 +28,6 @@ async def upgrade(admin: Admin, finish: bool) -> None:
     if finish:
         admin.require_unambiguous_board()
     cluster = await (_inspect_when_ready if finish else inspect_cluster)(admin)
-    closes = lacks_policy(cluster)
     finishes = finish and next_step(cluster)[0] not in {Step.NONE, Step.MIXED}
     if finishes:
         cluster = await _finish(admin, cluster)
@@ -52,16 +50,9 @@ async def upgrade(admin: Admin, finish: bool) -> None:
     admin.show.table(headings, ([cell or "?" for cell in row.values()] for row in rows))
     if finishes:
         admin.show.say(N_("The upgrade is finished. The board is at level {level}."), level=cluster.level)
-        if closes:
-            template = N_(
-                "The board is closed now, because it had no access policy. To choose one, run: {command} POLICY"
-            )
-            admin.show.notice(template, command=admin.command("policy"))
     else:
         if step is Step.FINISH and has_mixed_builds(cluster):
             admin.show.say(Step.MIXED.value)
-        if lacks_policy(cluster):
-            admin.show.notice(NO_POLICY, command=admin.command("policy"))
         admin.show.line(describe_step(admin, cluster))
 
 

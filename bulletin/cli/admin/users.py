@@ -365,8 +365,7 @@ async def _set_random_password(admin: Admin, name: str) -> None:
 async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
     reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", "", name))
     assert isinstance(reply, WebhookList)
-    # A server at level 25 ignores the name.
-    return [webhook for webhook in reply.webhooks if webhook.name == name]
+    return list(reply.webhooks)
 
 
 async def _change_webhook_name(

@@ -340,7 +340,7 @@ TEACHER_LINK: Final = declare("link_professor", Scope.BOARD, Key.OTHER, TRUE,
 """Marks a :data:`LINK` as a teacher's invitation. Released clients would reject a new kind of link."""
 
 GUEST_LINK: Final = declare("link_visitante", Scope.BOARD, Key.OTHER, record(GuestInvitation),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=26, personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """Marks a :data:`LINK` as an invitation for guests."""
 
 AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, record(AuditEntry),
@@ -546,8 +546,7 @@ ISSUED_LINK: Final = declare("link_emitido", Scope.CHANNEL, Key.OTHER, TRUE,
 """The id of every join link that the space has had, so that no other space can revive a printed link."""
 
 INHERITED_LINK: Final = declare("link_herdado", Scope.CHANNEL, Key.OTHER, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=26,
-    personal=[])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, personal=[])
 """The id of each join link that has passed to another owner. It never gets an administrator's powers."""
 
 BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
@@ -564,11 +563,11 @@ MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
 """The user is a teacher, whose join links create accounts on an invite-only board."""
 
 GUEST: Final = declare("visitante", Scope.USER, Key.NONE, TRUE,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, first_level=26)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True)
 """See :mod:`bulletin.core.board.access.guests`. It outlasts a removal, or undoing that would promote the guest."""
 
 GUEST_UNTIL: Final = declare("visitante_ate", Scope.USER, Key.NONE, SECONDS,
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, first_level=26)
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True)
 """When a guest's access ends, in seconds since the epoch."""
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
@@ -592,7 +591,7 @@ TOKEN: Final = declare("ficha", Scope.OWN, Key.OTHER, record(StoredToken),
 """A `StoredToken` for the :func:`token_id` of each login."""
 
 REMOVED_TOKEN: Final = declare("ficha_de_removido", Scope.USER, Key.OTHER, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=False)])
 """The id of each token that a removal has ended. It opens nothing, but its holder is told of the removal."""
 
@@ -629,12 +628,11 @@ MUTED_CONVERSATION: Final = declare("conversa_silenciada", Scope.OWN, Key.USER, 
 """Another user's private messages arrive, but don't notify."""
 
 STARRED_CHANNEL: Final = declare("canal_favorito", Scope.OWN, Key.CHANNEL, TRUE,
-    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False,
-    first_level=26)
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 """The sidebar lists this channel or group first."""
 
 STARRED_CONVERSATION: Final = declare("conversa_favorita", Scope.OWN, Key.USER, TRUE,
-    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
 """The sidebar lists the private conversation with this user first."""
 
@@ -667,12 +665,12 @@ The ``seq`` is that of the post at which the user did so.
 """
 
 SAVED: Final = declare("salva", Scope.OWN, Key.POST, internal(int),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export={})])
 """The Lamport clock at which the user saved a post. It outlasts the post."""
 
 SCHEDULED: Final = declare("agendada", Scope.OWN, Key.OTHER, record(WaitingPost),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=26,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
     personal=[Personal(Place.SUBJECT, export={"stream": "conversation", "text": "text", "due": "time",
             "weekly": "weekly", "files": "files"}),
         Personal("stream", export=False, erasure=Erasure.BY_HANDLER)])
@@ -787,7 +785,7 @@ POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
 
 POLL_CLOSED: Final = declare("enquete_encerrada", Scope.POST, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, first_level=26)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
 
 VOTE: Final = declare("voto", Scope.POST, Key.USER, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,

@@ -74,9 +74,6 @@ class ImportUser(Write):
     verifier: Annotated[bytes, Field("verificador verifier", _verifier, pack=bytes.hex)]
     is_guest: Annotated[bool, Field("visitante guest", is_true, default=False)] = False
 
-    def first_level(self) -> int:
-        return 26 if self.is_guest else self.operation.first_level
-
     def draft(self) -> Draft:
         return imports.IMPORT_USER.draft("", imports.NewUser(self.source, self.verifier, self.is_guest))
 

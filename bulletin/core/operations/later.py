@@ -74,7 +74,6 @@ def _read_addressed[Addressed: (SavePost, RemindOfPost, SchedulePost)](
     "save",
     result=Amended,
     budget=budgets.WRITE,
-    first_level=26,
     read=lambda fields: _read_addressed(SavePost, fields),
 )
 @value
@@ -100,7 +99,6 @@ class SavePost(Write):
     "remind",
     result=Scheduled,
     budget=budgets.WRITE,
-    first_level=26,
     read=lambda fields: _read_addressed(RemindOfPost, fields),
 )
 @value
@@ -137,7 +135,7 @@ def _read_schedule(fields: Fields) -> SchedulePost:
     return request
 
 
-@operation("agendar", "schedule", result=Scheduled, budget=budgets.WRITE, first_level=26, read=_read_schedule)
+@operation("agendar", "schedule", result=Scheduled, budget=budgets.WRITE, read=_read_schedule)
 @value
 class SchedulePost(WriteWithFiles):
     """A request to post later, in ``channel`` or privately to ``dst``. A message to oneself is a reminder.
@@ -173,7 +171,7 @@ class SchedulePost(WriteWithFiles):
         return Scheduled(answer.clock, self.at)
 
 
-@operation("reagendar", "reschedule", result=Noted, budget=budgets.WRITE, first_level=26)
+@operation("reagendar", "reschedule", result=Noted, budget=budgets.WRITE)
 @value
 class ReschedulePost(Write):
     """A request to edit a scheduled post. Missing fields keep their values.
@@ -200,7 +198,7 @@ class ReschedulePost(Write):
         return scheduling.RESCHEDULE.draft("", change, self.message)
 
 
-@operation("desagendar", "unschedule", result=Noted, budget=budgets.WRITE, first_level=26)
+@operation("desagendar", "unschedule", result=Noted, budget=budgets.WRITE)
 @value
 class UnschedulePost(Write):
     """A request to cancel a scheduled post or a reminder."""
@@ -212,7 +210,7 @@ class UnschedulePost(Write):
         return scheduling.UNSCHEDULE.draft("", scheduling.WaitingNumber(self.number))
 
 
-@operation("enviar agendada", "send_scheduled", result=Posted, budget=budgets.WRITE, first_level=26)
+@operation("enviar agendada", "send_scheduled", result=Posted, budget=budgets.WRITE)
 @value
 class SendScheduled(Write):
     """A request to send a scheduled post now, even a stopped one. A weekly one then goes on."""
@@ -224,7 +222,7 @@ class SendScheduled(Write):
         return scheduling.SEND_SCHEDULED.draft("", scheduling.WaitingNumber(self.number))
 
 
-@operation("depois", "later", result=Later, budget=budgets.NAMES, first_level=26)
+@operation("depois", "later", result=Later, budget=budgets.NAMES)
 @value
 class ShowLater(Query):
     """A request for the user's scheduled posts and reminders, and for which posts they have saved.
@@ -235,7 +233,7 @@ class ShowLater(Query):
     language: Annotated[str, _LANGUAGE] = ""
 
 
-@operation("salvas", "saved", result=SavedPage, budget=budgets.PAGE, first_level=26)
+@operation("salvas", "saved", result=SavedPage, budget=budgets.PAGE)
 @value
 class ListSaved(Query):
     """A request for the user's saved posts with their texts, the latest saved first.

@@ -192,9 +192,6 @@ class CreateLink(Write):
     channels: Annotated[tuple[str, ...], Field("canais channels", list_of(validation.name), ())] = ()
     guest_until: Annotated[float, Field("visitante_ate guest_until", Real(0, 1e10), 0.0)] = 0.0
 
-    def first_level(self) -> int:
-        return 26 if self.like or self.for_guests else self.operation.first_level
-
     def result(self, _answer: Answer, board: BoardState) -> Reply:
         return LinkCreated(token_id(self.key), guests=guest_terms(board, token_id(self.key)))
 
@@ -272,11 +269,8 @@ class ResetPassword(LinkLogin):
     shared: Annotated[bool, SHARED] = False
 
 
-WHOLE_SETUP_LEVEL: Final = 26
-"""From this level, the setup's one command also stores further settings, and revokes webhooks."""
-
 SETUP_REMOVALS_MAX: Final = 1000
-"""Bounds the work of that command."""
+"""Bounds the work of the setup, which is one command."""
 
 
 def _flag(names: str) -> Field:
@@ -331,10 +325,6 @@ class SetUp(LinkLogin):
             ANNOUNCEMENTS: self.announcements,
         }
         return tuple((str(setting), chosen) for setting, chosen in values.items() if chosen)
-
-    def first_level(self) -> int:
-        is_extended = self.further_settings() or self.revokes_webhooks or self.removed_accounts
-        return WHOLE_SETUP_LEVEL if is_extended else self.operation.first_level
 
     def names(self) -> Sequence[NameUse]:
         return [

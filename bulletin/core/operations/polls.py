@@ -97,7 +97,7 @@ class CastVote(Write):
         return [(self.stream, AtPost.of(outcome.answer).seq)]
 
 
-@operation("encerrar enquete", "close_poll", result=Amended, budget=budgets.WRITE, first_level=26)
+@operation("encerrar enquete", "close_poll", result=Amended, budget=budgets.WRITE)
 @value
 class ClosePoll(Write):
     """A request to freeze a poll's votes, or to reopen it. Its author and the channel's moderators may."""

@@ -45,7 +45,7 @@ def _positions(raw: object, field: str) -> str:
     return text
 
 
-@operation("marcar lidas", "mark_read", result=Noted, budget=budgets.POSITIONS, first_level=26)
+@operation("marcar lidas", "mark_read", result=Noted, budget=budgets.POSITIONS)
 @value
 class MarkRead(Write):
     """A request to save up to 500 read positions, all or none. A higher stored position stays.

@@ -43,7 +43,7 @@ class RemovalPreview(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("prever remocao", "preview_removal", result=RemovalPreview, budget=budgets.NAMES, first_level=26)
+@operation("prever remocao", "preview_removal", result=RemovalPreview, budget=budgets.NAMES)
 @value
 class PreviewRemoval(Query):
     """A request for the effects of removing people from a channel or a space, or from the board if ``channel`` is empty.

@@ -194,7 +194,7 @@ class AddSpaceChannel(Write):
 class SetRoles(Write):
     """A request to change up to 500 roles in a space, all or none, apart from those ``left_out``.
 
-    From level 26, a channel that is in no space takes ``members``, who keep any higher role.
+    A channel that is in no space takes ``members``, who keep any higher role.
 
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
@@ -210,9 +210,6 @@ class SetRoles(Write):
     adopts: Annotated[bool, Field("adotar adopt", is_true, default=False)] = False
     resets: Annotated[bool, Field("redefinir reset", is_true, default=False)] = False
     keeps_webhooks: Annotated[bool, KEEP_WEBHOOKS] = False
-
-    def first_level(self) -> int:
-        return 26 if self.keeps_webhooks else self.operation.first_level
 
     def draft(self) -> Draft:
         return spaces.CHANGE_ROSTER.draft(

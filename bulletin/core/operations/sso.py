@@ -183,9 +183,6 @@ class SetProvider(Write):
     namespace: Annotated[str, _text("namespace")] = ""
     join_as: Annotated[str, _JOIN_AS] = ""
 
-    def first_level(self) -> int:
-        return 26 if self.join_as else self.operation.first_level
-
     def draft(self) -> Draft:
         client = self.issuer, self.client_id, self.label, self.scope
         fields = (*client, self.join_rule, self.name_claim, self.days, self.namespace) if self.issuer else ()

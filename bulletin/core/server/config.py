@@ -18,10 +18,6 @@ JOIN_ONLY: Final = MEMBERS_MAX
 JOIN_ONLY_WORD: Final = "join"
 """How operators spell `JOIN_ONLY`."""
 
-
-CLOSING_LEVEL: Final = 26
-"""Below this level, the leader may be a server that never closes an exposed board."""
-
 SCAN_INTERVAL_SECONDS: Final = 5.0
 """The pause between two scans of all channels for expired posts."""
 
@@ -45,7 +41,6 @@ class ServerConfig:
     :param blob_location: names the shared store for blobs, if there is one. It should be the same on all servers.
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     :param requires_policy: whether to accept no client requests while the board has no stored access policy.
-    :param is_exposed: whether other machines can reach the board. From `CLOSING_LEVEL` on, that requires a policy.
     :param trace: whether to log each request, replication and clock round.
     :param holds_upgrade: whether the board's level may rise only at the operator's request.
     :param refused_commands: the names of the kinds of command that the server doesn't propose.
@@ -69,13 +64,8 @@ class ServerConfig:
     blob_location: str = ""
     admin_command: str = "bulletin"
     requires_policy: bool = False
-    is_exposed: bool = False
     trace: bool = False
     holds_upgrade: bool = False
     has_one_machine: bool = False
     newest_level: int = NEWEST_LEVEL
     refused_commands: frozenset[str] = frozenset()
-
-    def needs_policy(self, level: int) -> bool:
-        """Return whether a board at this level must have a stored access policy before it is served."""
-        return self.requires_policy or (self.is_exposed and level >= CLOSING_LEVEL)

@@ -91,7 +91,7 @@ class ServerStatus:
             (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_TOO_SLOW),
             (log.status().stalled, N_("The disk is not responding. Check it.")),
             (
-                self._context.config.needs_policy(board.level) and board.settings.get(POLICY) is None,
+                self._context.config.requires_policy and board.settings.get(POLICY) is None,
                 N_(
                     "The server is waiting for the leader to close the board. If that takes long, check that the "
                     "board has a leader with free disk space, and choose a policy with the 'policy' command."

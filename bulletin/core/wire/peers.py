@@ -91,10 +91,7 @@ class TrafficHandover:
 
 @value
 class UsersOnline:
-    """The users who have just announced themselves, on a board that doesn't publish that.
-
-    It needs level 26: an older server would drop the whole frame.
-    """
+    """The users who have just announced themselves, on a board that doesn't publish that."""
 
     users: list[str]
 

@@ -5,10 +5,8 @@ from secrets import token_hex
 
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.settings import CHOSEN, GUESSED, INVITE_ONLY, PAGE_URL, PAGE_URL_SOURCE, POLICY
-from bulletin.core.board.state import BoardState
 from bulletin.core.operations.request_codec import write
 from bulletin.core.operations.settings import SetSetting
-from bulletin.core.server.config import CLOSING_LEVEL
 from bulletin.core.server.push.services import split_url
 from bulletin.core.server.server import ServerCore
 
@@ -46,15 +44,13 @@ class ConfiguredSettings:
         # The address goes first: the server is ready once it has a policy, and links need the address then.
         if self._address is not None:
             self._write(server, PAGE_URL, self._address)
-        elif settings.get(POLICY) is None and self._must_close(server, replica.board):
+        elif settings.get(POLICY) is None and self._must_close(server, settings):
             self._write(server, POLICY, INVITE_ONLY)
 
-    def _must_close(self, server: ServerCore, board: BoardState) -> bool:
-        return server.config.needs_policy(board.level) or (
-            board.level >= CLOSING_LEVEL and self.has_become_exposed(board.settings)
-        )
+    def _must_close(self, server: ServerCore, settings: BoardSettings) -> bool:
+        return server.config.requires_policy or self._has_become_exposed(settings)
 
-    def has_become_exposed(self, settings: BoardSettings) -> bool:
+    def _has_become_exposed(self, settings: BoardSettings) -> bool:
         """Return whether other machines can reach the board in a way that this server's options don't show."""
         # The web role accepts the host of a chosen URL, which is all that a reverse proxy needs.
         is_chosen = not self._has_address and settings.get(PAGE_URL_SOURCE) == CHOSEN

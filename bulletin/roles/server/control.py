@@ -36,7 +36,6 @@ from twisted.python.failure import Failure
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
-from bulletin.core.board.settings import POLICY
 from bulletin.core.etcd.requests import RequestFailed
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.cluster.membership_messages import (
@@ -49,7 +48,6 @@ from bulletin.core.server.cluster.membership_messages import (
     ServerRow,
     VoterChangeOutcome,
 )
-from bulletin.core.server.config import CLOSING_LEVEL
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.leftovers import find_leftovers
@@ -114,12 +112,6 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "push_failures": pusher.dispatcher.failures(server.now()) if pusher else {},
         "keys": None if server.keys is None else str(server.keys.file),
         "lacks_keys": server.options.lacks_keys(),
-        "lacks_policy": replica is not None
-        and replica.board.level < CLOSING_LEVEL
-        and replica.board.settings.get(POLICY) is None
-        and (
-            server.options["exposed"] or server.configured_settings.has_become_exposed(replica.board.settings)
-        ),
     }
 
 

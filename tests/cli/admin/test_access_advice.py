@@ -72,8 +72,3 @@ class AccessAdviceTests(AdminCase):
 
     def test_list_keeps_them_with_the_option(self):
         self.assertEqual(self.remove_listed("--yes", "--keep-webhooks"), (False, 1))
-
-    def test_removal_works_while_an_upgrade_is_held(self):
-        self.patch(self.cluster.leader.replica.board, "level", 25)
-        self.remove_listed("--dry-run")
-        self.assertTrue(self.records("users", "eva", "remove")[0]["removed"])

@@ -7,7 +7,6 @@ from bulletin.core.board.settings import GUESSED_PAGE_URL, INVITE_ONLY, OPEN, PA
 from bulletin.core.operations import request_codec
 from bulletin.core.operations.people import CreateLink
 from bulletin.core.operations.settings import SetSetting
-from bulletin.core.server.config import CLOSING_LEVEL
 from bulletin.roles.server.configured_settings import ConfiguredSettings
 from tests.support.memory_cluster import TICK, MemoryCluster
 
@@ -27,48 +26,34 @@ class ClosedBoard(MemoryCluster):
             self.run(TICK)
 
 
-class ExposedBoard(ClosedBoard):
-    """A board that was open at the previous level, and now runs this version."""
-
-    requires_policy = False
-
-    def __init__(self, *, holds_upgrade):
-        super().__init__(seed=1)
-        self.run_with(newest_level=CLOSING_LEVEL - 1)
-        self.ask("channel", user="ana", channel="geral")
-        self.restart_with(is_exposed=True, holds_upgrade=holds_upgrade)
-
-    def run_with(self, **settings):
-        for server in self.servers:
-            server.settings = settings
-        self.start()
-        self.run_roles(15)
-
-    def restart_with(self, **settings):
-        for server in self.servers:
-            server.kill()
-        self.run_with(**settings)
-
-
 class ExposedBoardTests(SynchronousTestCase):
-    def test_board_keeps_serving_while_its_upgrade_is_held(self):
-        board = ExposedBoard(holds_upgrade=True)
-        self.assertEqual([server.core.not_ready_reason() for server in board.servers], [None] * 3)
-        self.assertEqual(board.ask("channels")["channels"], ["geral"])
+    """A board was used on loopback, and is restarted so that other machines can reach it."""
 
-    def test_board_closes_when_its_upgrade_is_finished(self):
-        board = ExposedBoard(holds_upgrade=False)
-        self.assertEqual([server.core.not_ready_reason() for server in board.servers], [None] * 3)
-        self.assertEqual(board.ask("channels")["erro"], "nao_autorizado")
+    def setUp(self):
+        self.board = ClosedBoard(seed=1)
+        self.board.requires_policy = False
+        self.board.form()
+        self.board.ask("channel", user="ana", channel="geral")
+
+    def expose(self):
+        for server in self.board.servers:
+            server.kill()
+        self.board.requires_policy = True
+        self.board.start()
+        self.board.run_roles(15)
+        self.assertEqual([server.core.not_ready_reason() for server in self.board.servers], [None] * 3)
+
+    def test_board_without_a_policy_closes(self):
+        self.expose()
+        self.assertEqual(self.board.ask("channels")["erro"], "nao_autorizado")
 
     def test_board_whose_operator_chose_the_open_policy_stays_open(self):
-        board, replies = ExposedBoard(holds_upgrade=True), []
+        replies = []
         body = request_codec.write(SetSetting("", POLICY, "", "", OPEN), clock=0, timestamp=1.0, id="policy")
-        board.leader.core.admin_request(body, replies.append)
-        board.until(lambda: replies)
-        board.restart_with(is_exposed=True)
-        self.assertGreaterEqual(board.leader.replica.board.level, CLOSING_LEVEL)
-        self.assertEqual(board.ask("channels")["channels"], ["geral"])
+        self.board.leader.core.admin_request(body, replies.append)
+        self.board.until(lambda: replies)
+        self.expose()
+        self.assertEqual(self.board.ask("channels")["channels"], ["geral"])
 
 
 class PageUrlTests(SynchronousTestCase):

@@ -505,7 +505,7 @@ class OptionTests(ServiceCase):
             ("--retain=7 --retain-seconds=9", {"retained": 7, "retain_seconds": 9}),
             ("--ballast=3 --trace", {"free_bytes_min": 24 * MIB, "trace": True}),
             ("--closed-until-setup", {"requires_policy": True}),
-            ("--reached-at=10.0.0.1", {"is_exposed": True}),
+            ("--reached-at=10.0.0.1", {"requires_policy": True}),
             ("--refuse-commands=set:topico", {"refused_commands": {"set:topico"}}),
             ("--hold-upgrade", {"holds_upgrade": True}),
             ("", {"holds_upgrade": True}),  # the directory remembers it
@@ -591,7 +591,6 @@ class ReportTests(ServiceCase):
                 "push_failures": {},
                 "keys": None,
                 "lacks_keys": False,
-                "lacks_policy": False,
             },
         )
         self.assertEqual((self.error_of_request(), self.answer_to(self.server.await_tables)), (None, True))

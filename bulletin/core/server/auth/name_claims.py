@@ -1,7 +1,5 @@
 """Refuses the first password of a name that has private messages, except by a reset or setup link."""
 
-from typing import Final
-
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import PartnersOf
 from bulletin.core.board.settings import OPEN
@@ -10,8 +8,6 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.request_steps import IndexQuery, Read
 from bulletin.core.store.people_pages import PartnerPage
-
-_FIRST_LEVEL: Final = 26
 
 
 async def check_claim(board: StateMachine, user: str) -> None:
@@ -34,4 +30,4 @@ async def check_claim(board: StateMachine, user: str) -> None:
 def _is_guarded(board: StateMachine, user: str) -> bool:
     settings = board.settings
     is_unprotected = board.has_user(user) and not settings.users.has_password(user)
-    return is_unprotected and settings.policy != OPEN and board.level >= _FIRST_LEVEL
+    return is_unprotected and settings.policy != OPEN

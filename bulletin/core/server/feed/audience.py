@@ -15,26 +15,20 @@ from bulletin.core.operations.feed import NAME_PREFIX
 Audience = tuple[int, ...] | None
 """The positions of some listeners in the request, or None for all who are admitted."""
 
-WAKE_UP_LEVEL: Final = 26
-"""Below this level, publications name everything, since the previous release's clients rely on that."""
-
 
 class Strangers:
     """Decides what publications may name. Subscribers are unauthenticated, so they count as strangers."""
 
     def __init__(self, board: BoardState) -> None:
         self._board: Final = board
-        self.hear_everything: Final = board.level < WAKE_UP_LEVEL
-        self.hear_of_people: Final = self.hear_everything or board.settings.policy != INVITE_ONLY
+        self.hear_of_people: Final = board.settings.policy != INVITE_ONLY
 
     def hear_of_person(self, user: str) -> bool:
-        return self.hear_everything or (self.hear_of_people and self._board.names.is_listed(user))
+        return self.hear_of_people and self._board.names.is_listed(user)
 
     def hear_of_stream(self, name: str) -> bool:
         """Return whether a channel or an inbox may be named. A deleted channel may have been private."""
         board = self._board
-        if self.hear_everything:
-            return True
         if not (board.has_channel(name) or board.has_user(name)):
             return False
         return not is_read_restricted(board.settings, board.streams.by_name[name].kind, name)

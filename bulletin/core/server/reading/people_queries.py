@@ -38,7 +38,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.limits import KIB
 from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
-from bulletin.core.operations.people import WHOLE_SETUP_LEVEL, CheckLink, ListLinks, ListPeople, ShowAbout
+from bulletin.core.operations.people import CheckLink, ListLinks, ListPeople, ShowAbout
 from bulletin.core.operations.people_replies import (
     About,
     ClaimedName,
@@ -110,7 +110,7 @@ def _describe_setup(board: StateMachine, expires_at: float) -> LinkChecked:
         "",
         expires_at,
         webhooks=webhooks_in(board.settings, "").webhooks,
-        takes_settings=board.level >= WHOLE_SETUP_LEVEL,
+        takes_settings=True,
         accounts=tuple(accounts[:ACCOUNTS_NAMED_MAX]),
         account_count=len(accounts),
     )

@@ -110,9 +110,6 @@ class Publisher:
         settings = board.settings
         if not (settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)):
             self._queue.append(write_post(post, flat_only=self._flat_only))
-        elif Strangers(board).hear_everything:
-            head = Head(post.kind, post.stream, post.seq)
-            self._queue.append(lambda clock: write_heads([head], clock, now.wall))
         else:
             self._wake_ups[Heads] = lambda clock: write_heads([_wake_up(post.clock)], clock, now.wall)
 
@@ -145,8 +142,8 @@ class Publisher:
         people |= {
             row.which for row in settings if row.setting in (ADMINISTRATOR, BANNED, MUTED) and not row.subject
         }
-        with_preferences = [row.subject for row in settings if row.setting in _PREFERENCES]
-        people.update(self._public(with_preferences, lambda _: strangers.hear_everything, now))
+        if any(row.setting in _PREFERENCES for row in settings):
+            self._notify_without_names(now)
         of_board = any(row.setting in (BOARD_NAME, POLICY, CHANNEL_POLICY) for row in settings)
         # A setup gives its channel an owner. The roles that a removal ends are left out, since everybody
         # would learn which channels the person was in.
@@ -167,8 +164,11 @@ class Publisher:
         """Return the names that may be published. A wake-up stands for the others."""
         public = tuple(filter(is_public, names))
         if len(public) < len(names):
-            self._wake_ups[ChangeNotice] = lambda clock: [write(ChangeNotice((), clock, now.wall))]
+            self._notify_without_names(now)
         return public
+
+    def _notify_without_names(self, now: Instant) -> None:
+        self._wake_ups[ChangeNotice] = lambda clock: [write(ChangeNotice((), clock, now.wall))]
 
     def publish_election(self, name: str, now: Instant) -> None:
         self._queue.append(lambda clock: [write(Election(name, clock, now.wall))])

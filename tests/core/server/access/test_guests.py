@@ -1,14 +1,10 @@
 """Guests: who becomes one, whom they see, and their end. `test_permissions` tries every operation."""
 
-from twisted.trial.unittest import SynchronousTestCase
-
 from bulletin.core.board.settings import TRUSTED_DATE
-from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.server import dates
 from bulletin.core.server.push import expired_logins
 from tests.core.server.access.guest_case import GUEST_KEY, JOIN_KEY, MEMBER_KEY, GuestCase
 from tests.core.server.push.push_case import KEYS, PAGE, SERVICE
-from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard, Request
 from tests.support.id_tokens import PROVIDER
 
 BOT_KEY, HOOK_KEY = "bib_" + "b" * 32, "bib_" + "h" * 32
@@ -480,20 +476,3 @@ class LaterTests(GuestCase):
         self.assertEqual(self.problems("eva"), ["guest_ended"])
         self.do("eva", "send_scheduled", number=number)
         self.assertEqual(self.texts(channel="project", token=self.ana), ["late"])
-
-
-class HeldUpgradeTests(SynchronousTestCase):
-    def test_link_of_a_space_still_creates_members_and_says_so(self):
-        board = CheckedBoard(level=SERVED_LEVEL)
-        board.do(OPERATOR, "create_link", kind="setup", key=MEMBER_KEY)
-        board.do("root", "setup", key=MEMBER_KEY, password=PASSWORD, board_name="Lab", policy="convite")
-        board.set("root", "finalidade", "equipe")
-        board.do("root", "create_space", space="course")
-        self.assertNotIn("guests", board.do("root", "create_link", kind="join", space="course", key=JOIN_KEY))
-        board.do("eva", "login", password=PASSWORD, invite=JOIN_KEY)
-        board.do("eva", "history", channel="geral")
-        board.do(OPERATOR, "sso_set", **PROVIDER, join_rule="hd=uni")
-        [reply] = board.send(
-            Request("root", "create_link", {"kind": "invite", "key": GUEST_KEY, "guest": True})
-        )
-        self.assertEqual(reply["motivo"], "atualizacao_pendente")

@@ -65,13 +65,6 @@ class WebhookTests(RemovalCase):
         self.change(self.ana, "papel", None, channel="clube", which="bia", keep_webhooks=True)
         self.assertEqual(self.revoked(), set())
 
-    def test_a_held_level_removes_as_before(self):
-        self.patch(self.cluster.leader.replica.board, "level", 25)
-        reply = self.ask("set_roles", **self.dora, space="7a", remove=["bia"], keep_webhooks=True)
-        self.assertEqual(reply["motivo"], "atualizacao_pendente")
-        self.done("set_roles", **self.dora, space="7a", remove=["bia"])
-        self.assertEqual(self.revoked(), set())
-
     def test_only_those_who_may_remove_somebody_get_the_preview(self):
         self.done("set_roles", **self.bia, space="7a", members=["bia"])
         self.refused("sem_permissao", "preview_removal", **self.bia, channel="7a", members=["dora"])

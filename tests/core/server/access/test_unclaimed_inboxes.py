@@ -53,9 +53,3 @@ class UnclaimedInboxTests(SetUpBoardTestCase):
         self.done("create_link", **self.ana, kind="reset", which="caio", key="r" * 32)
         self.done("reset_password", user="caio", key="r" * 32, password="uma senha")
         self.done("message", **self.ana, to="caio", message="oi")
-
-    def test_a_held_level_accepts_messages_and_protects_them(self):
-        self.patch(self.cluster.leader.replica.board, "level", 25)
-        self.change(self.ana, "politica", "contas")
-        self.done("message", **self.ana, to="caio", message="oi")
-        self.assertEqual(self.readable_by(self.bia["token"]), set())

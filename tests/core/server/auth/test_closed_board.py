@@ -57,11 +57,6 @@ class StrangerTests(ClosedBoardCase):
                 self.assert_same_for_all_names("login", **{"password": f"guess {number}", **fields})
             self.cluster.run(LOCKOUT_SECONDS)
 
-    def test_a_held_level_tells_no_more(self):
-        self.patch(self.cluster.leader.replica.board, "level", 25)
-        self.assert_same_for_all_names("login", password="guess", conferir=True)
-        self.assert_same_for_all_names("publish", channel="geral", message="oi")
-
     def test_a_full_disk_does_not_tell_who_is_staff(self):
         server = self.cluster.leader
         server.input(server.core.update_disk_space, 60 * MIB, 0)

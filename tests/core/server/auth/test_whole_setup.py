@@ -126,9 +126,5 @@ class WholeSetupTests(AccountsTestCase):
         expected = {(setting, "") for setting in (*SCHOOL, "anuncios")}
         self.assertEqual(logged, expected | {("configurar", "ana"), ("gancho", "spam"), ("gancho", "bia")})
 
-    def test_a_held_level_takes_only_the_plain_setup(self):
+    def test_its_link_says_that_it_takes_settings(self):
         self.assertTrue(self.done("check_link", key=SETUP_KEY)["takes_settings"])
-        self.patch(self.cluster.leader.replica.board, "level", 25)
-        self.assertNotIn("takes_settings", self.done("check_link", key=SETUP_KEY))
-        self.assertEqual(self.ask("setup", **CHOICES)["motivo"], "atualizacao_pendente")
-        self.done("setup", **SETUP)

@@ -1,10 +1,10 @@
 """Tests of how a reminder reaches its user, and of the marks that an upgrade saves."""
 
-from bulletin.core.levels import NEWEST_LEVEL
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.mail.summary_case import SummaryCase
 from tests.core.server.push.push_case import PushCase
 from tests.support.memory_cluster import MemoryCluster
+from tests.support.old_boards import converted
 
 
 class PushTests(PushCase):
@@ -42,7 +42,6 @@ class MailTests(SummaryCase):
 class UpgradeTests(AccountsTestCase):
     def setUp(self):
         self.cluster = MemoryCluster(7, size=1)
-        self.cluster.servers[0].settings = {"newest_level": 25}
         self.cluster.form()
         self.ana = {"user": "ana", "token": self.token("ana")}
         for channel, is_threaded in ("geral", False), ("forum", True):
@@ -52,13 +51,7 @@ class UpgradeTests(AccountsTestCase):
             self.done("mark_thread_unread", **self.ana, channel=channel, seq=2)
 
     def saved_after_upgrade(self):
-        refusal = self.ask("save", **self.ana, channel="geral", seq=1)
-        self.assertEqual(refusal["motivo"], "atualizacao_pendente")
-        [server] = self.cluster.servers
-        server.kill()
-        server.settings = {}
-        self.cluster.start(server)
-        self.cluster.until(lambda: server.core.replica and server.replica.board.level == NEWEST_LEVEL)
+        self.cluster = converted(self.cluster, 25)
         return [(item["channel"], item["seq"]) for item in self.done("later", **self.ana)["saved"]]
 
     def test_marks_in_a_teams_ordinary_channels_become_saved_posts(self):

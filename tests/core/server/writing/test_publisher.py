@@ -4,6 +4,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.limits import HEADS_PER_FRAME_MAX
+from bulletin.core.server.feed.audience import Strangers
 from bulletin.core.server.writing.publisher import (
     BEACON_INTERVAL_SECONDS,
     HEADS_MAX,
@@ -76,12 +77,6 @@ class PublisherTests(SynchronousTestCase):
         self.cluster.configure("politica", "convite")
         self.assertEqual(self.drain(), [Heads((Head(StreamKind.INBOX, "servers", POST.clock),), 1, 7.0)])
 
-    def test_restricted_post_is_announced_by_its_number_while_the_upgrade_is_held(self) -> None:
-        self.cluster.configure("politica", "convite")
-        self.board.level = 25
-        self.publisher.publish(POST, self.board, Instant(1.0, 1.0))
-        self.assertEqual(self.drain(), [Heads((Head(StreamKind.CHANNEL, "geral", 3),), 1, 1.0)])
-
     def test_nothing_is_published_without_subscribers(self) -> None:
         self.publisher.has_subscribers = False
         self.publisher.publish(POST, self.board, Instant(1.0, 1.0))
@@ -136,7 +131,7 @@ class PublisherTests(SynchronousTestCase):
         self.assertEqual(len(self.drain()), 1)
 
     def test_latest_post_numbers_are_published_for_at_most_heads_max_channels_in_several_frames(self) -> None:
-        self.board.level = 25  # These channels don't exist, so a later level would not name them.
+        self.patch(Strangers, "hear_of_stream", lambda *_: True)  # These channels don't exist.
         for number in range(HEADS_MAX + 10):
             self.publisher.record_head(attrs.evolve(POST, stream=f"c{number}"), Instant(0.0, 0.0))
         self.publisher.tick(self.board, Instant(1.0, 0.0), leads=True)
