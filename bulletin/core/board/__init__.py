@@ -11,6 +11,7 @@
     state, streams, model       users, channels and posts
     settings                    declares everything else that is stored
     setting_rules               the terms of a declaration
+    merges                      how a restore merges a backup's values with the later ones
     setting_values              the compound values
     mail_values                 those for e-mail
     identity_provider           those for single sign-on

@@ -81,3 +81,8 @@ class LinkedIdentity(NamedTuple):
     name_claim: str = ""
     claimed_name: str = ""
     revoked_at: float = 0.0
+
+
+def merge_identities(backup: LinkedIdentity | None, later: LinkedIdentity | None) -> LinkedIdentity | None:
+    """For a restore, keep a link only if it is still to the same identity. The later one knows of revocations."""
+    return later if backup and later and backup.hash == later.hash else None

@@ -70,3 +70,16 @@ class MailedLink(NamedTuple):
     issued_at: float
     expires_at: float
     used_by: bytes = b""
+
+
+def merge_emails(backup: StoredEmail | None, later: StoredEmail | None) -> StoredEmail | None:
+    """For a restore, keep an address only if it is still the same, with the mails that both boards allow."""
+    if backup is None or later is None:
+        return None
+    if not (backup.address and later.address):
+        return StoredEmail()  # The user has removed the address, so single sign-on must not store it again.
+    if backup.address != later.address:
+        return None
+    return backup._replace(
+        summaries=backup.summaries and later.summaries, resets=backup.resets and later.resets
+    )

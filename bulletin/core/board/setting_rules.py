@@ -14,6 +14,7 @@ from typing import Any, Final, Literal, NamedTuple
 
 import attrs
 
+from bulletin.core.board.merges import Merge, MergeFunction
 from bulletin.core.board.text.validation import CONTROL, check_length, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.levels import SERVED_LEVEL
@@ -285,6 +286,7 @@ class SettingRule:
 
     :param restricts: whether a value can make the board refuse a write or a read that it would otherwise allow.
         While no such setting has a value, permissions are not checked. A `Closure` also is the restriction.
+    :param merge: what a restore stores if the backup's value differs from that of the board which it replaces.
     :param first_level: the lowest level of a board that may store it (:mod:`bulletin.core.levels`).
     :param personal: every place that names a user, or None to derive them; see `personal_data`.
     """
@@ -297,6 +299,7 @@ class SettingRule:
     audit: Audit
     ends: Ends
     restricts: bool | Closure
+    merge: Merge | MergeFunction[Any]
     first_level: int = SERVED_LEVEL
     personal: Sequence[Personal] | None = None
 
@@ -319,6 +322,11 @@ class SettingRule:
             (self.reader is Reader.SELF, self.of_user, "has no user who could read it"),
             (self.audit in (Audit.VALUE, Audit.REDACTED), self.is_settable, "is audited only by its handler"),
             (isinstance(self.restricts, Closure), self.scope is Scope.CHANNEL, "has no channel to close"),
+            (
+                has_post or self.scope is Scope.FILE,
+                self.merge in (Merge.BACKUP, Merge.BY_STEP),
+                "can't be merged by its key, which may mean another post or file after a restore",
+            ),
             (is_opaque, self.personal is not None, "may hold names or secrets, so it needs `personal`"),
             (self.of_user, Place.SUBJECT in places, "lacks a `Personal` for its subject"),
             (self.key is Key.USER, Place.KEY in places, "lacks a `Personal` for its key"),

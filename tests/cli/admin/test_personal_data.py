@@ -10,6 +10,7 @@ from bulletin.cli.admin.diagnosis.erasures import check_erasures
 from bulletin.core.board import settings
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bulk_deletion, erasure
+from bulletin.core.board.merges import Merge
 from bulletin.core.board.setting_rules import TRUE, Audit, Ends, Key, Personal, Reader, Scope, Writer, record
 from bulletin.core.server.reading import author_queries
 from bulletin.core.server.reading.staffing import classes_without_teacher
@@ -377,7 +378,15 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.enterContext(patch.dict(settings.RULES))
         rest = Audit.NOTHING, Ends.NEVER
         settings.declare(
-            "dislike", Scope.OWN, Key.USER, TRUE, Writer.SELF, Reader.SELF, *rest, restricts=False
+            "dislike",
+            Scope.OWN,
+            Key.USER,
+            TRUE,
+            Writer.SELF,
+            Reader.SELF,
+            *rest,
+            restricts=False,
+            merge=Merge.BACKUP,
         )
         complaint = (
             "complaint",
@@ -388,11 +397,13 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
             Reader.NOBODY,
             *rest,
         )
-        self.assertRaises(ValueError, settings.declare, *complaint, restricts=False)
+        self.assertRaises(ValueError, settings.declare, *complaint, restricts=False, merge=Merge.BACKUP)
         misspelt = [Personal("by", export={"txet": "reason"})]
-        self.assertRaises(ValueError, settings.declare, *complaint, restricts=False, personal=misspelt)
+        self.assertRaises(
+            ValueError, settings.declare, *complaint, restricts=False, merge=Merge.BACKUP, personal=misspelt
+        )
         personal = [Personal("by", export={"text": "reason"}), Personal("about", export=False)]
-        settings.declare(*complaint, restricts=False, personal=personal)
+        settings.declare(*complaint, restricts=False, merge=Merge.BACKUP, personal=personal)
         for who, whom in ((self.she, "ana"), (self.bia, NAME), (self.bia, "ana")):
             self.change(who, "dislike", True, which=whom)
             for server in self.cluster.servers:

@@ -15,6 +15,7 @@ from bulletin.core.board.change_rules import CHANGE_RULES, ChangeRule, on_change
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, CommandRule, Live, authenticated
 from bulletin.core.board.commands import NO_FINDINGS, Payload
 from bulletin.core.board.handlers.marks import PIN
+from bulletin.core.board.merges import Merge
 from bulletin.core.board.model import post_key
 from bulletin.core.board.setting_rules import (
     TRUE,
@@ -68,9 +69,9 @@ class NewFeatureTests(AccountsTestCase):
         self.addCleanup(settings.RESTRICTING.discard, FROZEN)
         settings.declare(FLAGGED, Scope.OWN, Key.POST, internal(bool),
             Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_POST | Ends.WITH_PASSWORD, restricts=False,
-            personal=[Personal(Place.SUBJECT, export=True)])  # fmt: skip
+            merge=Merge.BACKUP, personal=[Personal(Place.SUBJECT, export=True)])  # fmt: skip
         settings.declare(FROZEN, Scope.CHANNEL, Key.NONE, TRUE,
-            Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
+            Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, merge=Merge.EITHER,
             restricts=Closure(roles=(settings.OWNER,), webhooks=False, only_posts=False, announces=False))  # fmt: skip
         rule = CommandRule(
             kind=100, payload=Flag, handler=flag,
