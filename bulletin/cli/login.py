@@ -21,7 +21,7 @@ from bulletin.i18n import UserError
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option, OptionType
-from bulletin.runtime.text_input import NARROW, can_prompt, decode, has_invalid_bytes, read_standard_input
+from bulletin.runtime.text_input import can_prompt, decode, has_invalid_bytes, read_standard_input
 from bulletin.system import SYSTEM
 
 if TYPE_CHECKING:
@@ -295,7 +295,7 @@ async def login(
         secret = _decode_password(os.fsencode(secret))
     secrets = [] if secret is None else [secret]
     if (password + new_password > len(secrets) or invite) and not can_prompt():
-        secrets += filter(None, read_standard_input(NARROW).split("\n"))
+        secrets += filter(None, read_standard_input(decode).split("\n"))
     client.board.user = user
     prompter = TerminalPrompter(client, secrets)
     changed_to: list[str] = []

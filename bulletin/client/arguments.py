@@ -9,7 +9,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code
 from bulletin.core.operations.replies import Posted
 from bulletin.core.wire.publications import Published
-from bulletin.runtime.text_input import PLAIN_POSTS, decode, strip_terminal_sequences
+from bulletin.runtime.text_input import decode_post, strip_terminal_sequences
 
 NUMBER_AFTER_POST: Final = "A post already has its number. Leave that argument out."
 
@@ -39,7 +39,7 @@ def clean_text(text: object) -> str:
     """Strip terminal colours from a text. Bytes are read as the command reads its standard input."""
     if isinstance(text, bytes):
         try:
-            text = decode(text, PLAIN_POSTS).removesuffix("\n")
+            text = decode_post(text).removesuffix("\n")
         except UnicodeDecodeError:
             raise ValueError("The bytes are not text. Decode them, or attach them as a file.") from None
     if not isinstance(text, str):

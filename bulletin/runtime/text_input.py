@@ -7,7 +7,7 @@ misreads more short texts, so each kind of input has its own. ``python -m benchm
 import io
 import re
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, TextIO
 
 from bulletin.core.errors import N_
@@ -49,6 +49,18 @@ PLAIN_POSTS: Final = (*EXPORTS, *SPREADSHEETS)
 
 SENTENCE_BYTES_MIN: Final = 16
 """A shorter text shows no language, so it gets only the `NARROW` list."""
+
+_CUT_LETTER: Final = re.compile(
+    rb'(?<![^"=\n])[\x80-\xbf]{1,3}'
+    rb'|(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})(?![^"&\r\n])'
+)
+"""Matches a UTF-8 letter's last bytes where a text begins, or its first bytes where a text ends.
+
+A text may be a line, a string in JSON, or a value in a form.
+"""
+
+_CUTS_MAX: Final = 1000
+"""Bounds the work for one post. It may have more than two cuts, because ``cut -b`` shortens every line."""
 
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 
@@ -96,6 +108,38 @@ def decode(data: bytes, code_pages: Sequence[str] = NARROW, errors: str = "stric
     return normalize_text(data.decode(detect_encoding(data, code_pages), errors))
 
 
+def mend_cut_letters(*parts: bytes) -> Sequence[bytes]:
+    """Put U+FFFD for each letter that was cut in two at an end of a UTF-8 post, as ``tail -c`` does.
+
+    Otherwise that one letter would make the whole post look like a code page. The bytes stay as they are
+    unless the rest is UTF-8 and has an accent. For example, ``café`` in Windows-1252 also ends like a cut
+    letter, but ``caf`` is no sign of UTF-8.
+
+    :param parts: the texts of one post, which share an encoding.
+    """
+    whole = b"\n".join(parts)
+    if _is_valid_utf_8(whole):
+        return parts
+    rest = _CUT_LETTER.sub(b"", whole, _CUTS_MAX)
+    if rest.isascii() or not _is_valid_utf_8(rest):
+        return parts
+    return [_CUT_LETTER.sub("\ufffd".encode(), part) for part in parts]
+
+
+def _is_valid_utf_8(data: bytes) -> bool:
+    try:
+        data.decode()
+    except UnicodeDecodeError:
+        return False
+    return True
+
+
+def decode_post(data: bytes, errors: str = "strict") -> str:
+    """Like `decode`, for a post with nothing around it."""
+    (mended,) = mend_cut_letters(data)
+    return decode(mended, PLAIN_POSTS, errors)
+
+
 def has_invalid_bytes(word: str) -> bool:
     """Return whether a text, such as an argument or a file's name, has bytes that Python left undecoded."""
     return bool(_SURROGATE.search(word))
@@ -132,7 +176,7 @@ def read_lines(file: io.BufferedReader) -> Iterator[str]:
     else:
         # A pipe's first line says nothing about the others, so Latin-1 preserves the bytes of each.
         for line in io.TextIOWrapper(file, "latin-1"):
-            yield decode(line.removesuffix("\n").encode("latin-1"), PLAIN_POSTS, "surrogateescape")
+            yield decode_post(line.removesuffix("\n").encode("latin-1"), "surrogateescape")
 
 
 def can_prompt() -> bool:
@@ -164,13 +208,13 @@ def text_from_argument(argument: str) -> str:
     return read_standard_input() if argument == "-" else argument
 
 
-def read_standard_input(code_pages: Sequence[str] = PLAIN_POSTS) -> str:
+def read_standard_input(decoder: Callable[[bytes], str] = decode_post) -> str:
     """Read and decode standard input, and strip its colours and its final line break."""
     if sys.stdin is None:
         raise stdin_closed_error()
     data = sys.stdin.buffer.read(STDIN_BYTES_MAX)
     try:
-        text = strip_terminal_sequences(decode(data, code_pages))
+        text = strip_terminal_sequences(decoder(data))
     except UnicodeDecodeError:
         raise UsageError(N_("standard input is not text in a known encoding. Save it as UTF-8")) from None
     if len(data) == STDIN_BYTES_MAX or len(text.encode()) > MESSAGE_BYTES_MAX + 1:

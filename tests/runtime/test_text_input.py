@@ -68,7 +68,10 @@ class TextTests(SynchronousTestCase):
 
     def test_short_post_is_read_as_windows_1252(self):
         self.set_locale_encoding("utf-8")
-        for post in "Olá", "olá, você", "é isso", "Inês", "Hélène", "Weiß", "¿Qué?", "Joana D´Arc", "Zoë":
+        for post in (
+            *("Olá", "olá, você", "é isso", "Inês", "Hélène", "Weiß", "¿Qué?", "Joana D´Arc", "Zoë"),
+            *("café", "Até amanhã", "¿Vienes?"),  # These begin or end like a cut letter of UTF-8.
+        ):
             self.assertEqual(self.lines(f"{post}\r\n".encode("cp1252")), [post])
 
     def test_sentence_is_read_in_any_common_code_page(self):
@@ -83,6 +86,21 @@ class TextTests(SynchronousTestCase):
         ):
             for encoding in encodings:
                 self.assertEqual(self.lines(post.encode(encoding)), [post], encoding)
+
+    def test_letter_that_is_cut_at_either_end_of_a_post_is_replaced(self):
+        middle = " conexão recusada\n12:01 ошибка: диск "
+        for letter in "é", "–", "🔥":
+            data = letter.encode()
+            for cut in range(1, len(data)):
+                start, end, rest = data[cut:], data[:cut], middle.encode()
+                self.assertEqual(text_input.decode_post(start + rest), f"\ufffd{middle}")
+                self.assertEqual(text_input.decode_post(rest + end + b"\r\n"), f"{middle}\ufffd\n")
+                self.assertEqual(text_input.decode_post(start + rest + end), f"\ufffd{middle}\ufffd")
+                self.assertEqual(self.lines(start + rest + end), f"\ufffd{middle}\ufffd".split("\n"))
+
+    def test_password_has_no_cut_letters(self):
+        self.set_locale_encoding("utf-8")
+        self.assertEqual(text_input.decode("£Ã©é".encode("cp1252")), "£Ã©é")
 
     def test_binary_data_is_refused(self):
         for data in b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", bytes(range(256)):
@@ -120,6 +138,11 @@ class StandardInputTests(SynchronousTestCase):
         for data in b"x" * (MESSAGE_BYTES_MAX + 1) + b"\n", b"\b" * text_input.STDIN_BYTES_MAX + b"unread":
             error = self.assertRaises(UsageError, self.read, data)
             self.assertEqual(error.values, {"most": MESSAGE_BYTES_MAX // KIB})
+
+    def test_log_that_is_cut_inside_a_letter_stays_utf_8(self):
+        self.assertEqual(
+            self.read("ção falhou: não há espaço\n".encode()[1:]), "\ufffdão falhou: não há espaço"
+        )
 
     def test_closed_or_undecodable_input_is_refused(self):
         self.assertRaises(UsageError, self.read, None)

@@ -25,7 +25,7 @@ from bulletin.core.operations.spaces import CreateSpace, ListSpaces, SetRoles
 from bulletin.core.operations.sso import SsoLogin, SsoResult
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
-from bulletin.roles.web.charsets import request_encoding
+from bulletin.roles.web.charsets import mend_post, request_encoding
 from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
@@ -92,6 +92,9 @@ class _WatchedFields(dict[str, Any]):
 
 def _decode_all(parts: Sequence[bytes], content_type: str, code_pages: Sequence[str]) -> list[str]:
     """Decode texts that share one encoding."""
+    # A password must arrive unchanged. A body far beyond a post's limit would only block the reactor.
+    if code_pages is HTTP_POSTS and sum(map(len, parts)) <= 2 * _EXAMINED_BYTES:
+        parts = mend_post(parts, content_type)
     sample = b"\n".join(parts)
     if len(sample) > _EXAMINED_BYTES:  # A cut character of UTF-8 would suggest a code page.
         sample = sample[:_EXAMINED_BYTES].rstrip(bytes(range(0x80, 0x100)))

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from bulletin.runtime.text_input import detect_encoding
+from bulletin.runtime.text_input import detect_encoding, mend_cut_letters
 
 _CHARSET: Final = re.compile(
     r'charset="?(utf-8|iso-8859-(?:1[013-6]|[1-9])|windows-125[0-8]|koi8-[ru]|shift_jis|euc-(?:jp|kr)'
@@ -17,12 +17,21 @@ _MEANINGS: Final = {"iso-8859-1": "cp1252", "iso-8859-11": "cp874", "shift_jis":
 """On the web, these labels mean Windows' larger code pages."""
 
 
+def _declared_charset(content_type: str) -> str:
+    return match[1].lower() if (match := _CHARSET.search(content_type)) else ""
+
+
+def mend_post(parts: Sequence[bytes], content_type: str) -> Sequence[bytes]:
+    """Replace the cut letters of UTF-8 at the ends of a post's texts, unless a code page is declared."""
+    return mend_cut_letters(*parts) if _declared_charset(content_type) in {"", "utf-8"} else parts
+
+
 def request_encoding(data: bytes, content_type: str, code_pages: Sequence[str]) -> str:
     """Return the encoding of bytes from a request.
 
     A declared charset wins over any guess. Only UTF overrules a code page, which some libraries always declare.
     """
-    charset = match[1].lower() if (match := _CHARSET.search(content_type)) else ""
+    charset = _declared_charset(content_type)
     if charset == "utf-8":
         return "utf-8-sig"
     return detect_encoding(data, code_pages, declared=_MEANINGS.get(charset, charset))

@@ -142,6 +142,16 @@ class EncodingTests(WebTestCase):
                 self.request("/api/publish", body=body.encode("cp1251"), Content_Type="text/plain" + charset)
                 self.assertEqual(self.board.seen[-1].request.message, text)
 
+    def test_post_that_is_cut_inside_a_letter_stays_utf_8(self):
+        cut = "ção falhou até".encode()[1:-1]
+        for body in (
+            b'{"user": "ana", "message": "%b", "channel": "reuni\xc3\xa3o"}' % cut,
+            b"user=ana&message=%b&channel=reuni\xc3\xa3o" % cut,
+            urlencode({"user": "ana", "message": cut, "channel": "reunião"}).encode(),
+        ):
+            self.assertEqual(self.request("/api/publish", body=body).status, 200, body)
+            self.assertEqual(self.board.seen[-1].request.message, "\ufffdão falhou at\ufffd")
+
     def test_body_that_is_not_the_declared_utf_8_is_refused(self):
         for body in b'{"user": "Jos\xe9"}', b"user=Jos%E9":
             response = self.request("/api/login", body=body, Content_Type="text/plain; charset=UTF-8")

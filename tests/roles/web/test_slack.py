@@ -278,6 +278,14 @@ class EncodingTests(SynchronousTestCase):
         message = {"text": "На сервере закончилось место на диске."}
         self.assertEqual(parse_payload(json.dumps(message, ensure_ascii=False).encode("cp1251")), message)
 
+    def test_text_that_is_cut_inside_a_letter_stays_utf_8_unless_a_code_page_is_declared(self):
+        cut = "ção falhou até".encode()[1:-1]
+        body = b'{"text": "%b"}' % cut
+        self.assertEqual(parse_payload(body), {"text": "\ufffdão falhou at\ufffd"})
+        self.assertEqual(
+            parse_payload(body, "text/plain; charset=iso-8859-1"), {"text": cut.decode("cp1252")}
+        )
+
     def test_stray_byte_does_not_garble_what_is_declared_as_utf_8(self):
         body = '{"text": "é 🔥 '.encode() + b'\x80"}'
         self.assertEqual(parse_payload(body, "application/json; charset=utf-8"), {"text": "é 🔥 \ufffd"})

@@ -6,7 +6,7 @@ from urllib.parse import unquote_to_bytes
 
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.roles.web.charsets import request_encoding
+from bulletin.roles.web.charsets import mend_post, request_encoding
 from bulletin.runtime.text_input import HTTP_POSTS
 
 NESTING_MAX: Final = 32
@@ -54,5 +54,6 @@ def _payload_part(body: bytes, content_type: str) -> tuple[bytes, str]:
 
 
 def _decode(data: bytes, content_type: str) -> str:
+    (data,) = mend_post([data], content_type)
     # In a body that declares UTF-8, a stray byte from a log is no reason to lose an alert.
     return data.decode(request_encoding(data, content_type, HTTP_POSTS), "replace")
