@@ -386,6 +386,38 @@ class SyncTests(SpaceCase):
         self.assertIn("Física", "".join(lines))
         self.assertIn("Windows-1252", "".join(self.screen.stderr_lines))
 
+    def sync_bytes(self, utf_8_rows, windows_rows, status):
+        """Sync a file to which rows in Windows-1252 were appended."""
+        file = Path(self.mktemp())
+        file.write_bytes(f"space,user,role\n{utf_8_rows}".encode() + windows_rows.encode("cp1252"))
+        self.run_as("ana", "space sync --yes --remove-missing", str(file), status=status)
+
+    def test_misread_name_of_a_user_removes_nobody(self):
+        for user in "João", "Inês":
+            self.board.account(user)
+        self.sync("7A,bia, 7A,João, 7A,Inês,")
+        self.sync_bytes("7A,bia,\n7A,João,\n", "7A,Inês,\n", status=1)
+        self.assertRegex(self.screen.stderr_lines[-1], "3.*Jo..o.*João.*UTF-8")
+        self.assertEqual(set(self.roster("7A")), {"bia", "João", "Inês"})
+
+    def test_misread_name_of_a_space_removes_nobody(self):
+        self.sync("Matemática,bia, Matemática,caio,")
+        self.sync_bytes("Matemática,bia,\n", "Matemática,caio,\n", status=1)
+        self.assertEqual(set(self.roster("Matemática")), {"bia", "caio"})
+
+    def test_unknown_name_with_an_accent_holds_up_no_removal_that_it_cannot_explain(self):
+        for user in "João", "Inês":
+            self.board.account(user)
+        self.sync("Física,bia, Física,caio, Física,João, Física,Inês,")
+        for utf_8_rows, windows_rows, removed in (
+            ("", "Física,bia,\nFísica,João,\nFísica,Inês,\nFísica,Zé,\n", "caio"),
+            ("", "Física,bia,\nFísica,João,\nFísica,zeca,\nQuímica,Zé,\n", "Inês"),
+            ("Física,bia,\nFísica,Zé,\n", "", "João"),
+        ):
+            before = self.roster("Física").keys()
+            self.sync_bytes(utf_8_rows, windows_rows, status=0)
+            self.assertEqual(before - self.roster("Física").keys(), {removed})
+
     def test_doubtful_group_stops_it_despite_yes(self):
         sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Avó", header="space,user,role,Perfil")
         sync(status=1)

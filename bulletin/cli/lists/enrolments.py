@@ -94,6 +94,7 @@ class Enrolments:
     :param titles: by the name of the space.
     :param is_delta: whether the export declares that it has only changes.
     :param footers: the file and line of each row that only counts the others.
+    :param places: the file and line of a row that has this name of a user or a space.
     """
 
     rows: list[Enrolment] = attrs.Factory(list)
@@ -103,6 +104,7 @@ class Enrolments:
     titles: dict[str, str] = attrs.Factory(dict)
     is_delta: bool = False
     footers: list[str] = attrs.Factory(list)
+    places: dict[str, str] = attrs.Factory(dict)
     groups: list[Group] = attrs.Factory(list)
 
 
@@ -177,6 +179,8 @@ class EnrolmentReader:
                 row, cells, verdict, is_canvas=is_canvas, unchosen=unchosen.get(row.line)
             )
             result.rows.append(self._checked(row, enrolment))
+            for name in enrolment.space, enrolment.user:
+                result.places.setdefault(name, self._place(row))
         result.columns[self.file] = table.column_use(used)
         if self.users is None and user not in header.find(Column.USER, Column.STUDENT_NUMBER):
             result.id_heading = table.heading(user)

@@ -99,6 +99,7 @@ class _Export:
         self._result.rows += part.rows
         self._result.groups += part.groups
         self._result.footers += part.footers
+        self._result.places |= part.places
         self._result.columns |= part.columns
         self._result.id_heading = self._result.id_heading or part.id_heading
         self._result.titles |= {space: record.text for space, record in reader.classes.items()}

@@ -23,6 +23,7 @@ from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.cli.progress import with_progress
 from bulletin.cli.signs_of_use import names_another_term
 from bulletin.cli.spaces.defaults import default_channels
+from bulletin.cli.spaces.misread_names import check_for_misread_names
 from bulletin.cli.spaces.sync_plan import (
     Accounts,
     NewSpaces,
@@ -111,6 +112,8 @@ class Sync:
         accounts = await _load_accounts(board)
         _check_ids(enrolments, accounts, self.removal)
         plans, refusals = await self._plan(enrolments, accounts)
+        if self.removal is Removal.MISSING:
+            check_for_misread_names(enrolments, plans, accounts)
         if not self.client.can_ask:  # The preview must not promise them.
             plans = await self._without_renamed(plans)
         pending = [plan for plan in plans if plan.has_work]
