@@ -1,6 +1,6 @@
 """Deliveries in the shapes that GitHub, GitLab, Gitea and Forgejo document, with the posts that they cause."""
 
-HUB, LAB, TEA = (f"https://{host}.example/acme/shop" for host in ("hub", "lab", "tea"))
+HUB, LAB, TEA = (f"https://{host}/acme/shop" for host in ("github.com", "lab.example", "tea.example"))
 NONE, OLD = "0" * 40, "f" * 40
 
 
@@ -106,7 +106,7 @@ POSTED = (
     ),
     (
         gitea("pull_request_rejected", action="reviewed", pull_request=TOPIC, review={"content": "Too slow"}),
-        f"ana requested changes to {_PULL}\n> Too slow",
+        f"ana requested changes to {_PULL}",
     ),
     (
         (
@@ -136,7 +136,7 @@ POSTED = (
     ),
     (
         gitlab("Note", object_attributes=NOTE, merge_request=LAB_TOPIC),
-        f"ana commented on [merge request !7]({LAB}/7#n): Fix the cart\n> Looks good",
+        f"ana commented on [merge request !7]({LAB}/7#n): Fix the cart",
     ),
     (
         gitlab("Release", action="create", name="Spring", url=f"{LAB}/v1", user=None),

@@ -76,17 +76,22 @@ class ForgeTests(WebTestCase):
         )
         self.assertEqual(self.send(NOISE[0]), (403, b"no_service"))
 
-    def test_comment_is_quoted_only_from_a_public_repository(self):
+    def test_comment_is_quoted_only_from_a_public_repository_on_github_com(self):
         comment = {"action": "created", "issue": TOPIC, "comment": COMMENT}
-        hidden = ({"private": True}, {}, {"private": False, "internal": True})
+        hidden = (
+            {"html_url": HUB, "private": True},
+            {"html_url": HUB},
+            {"private": False},
+            {"html_url": "https://github.acme.example/acme/shop", "private": False},
+            {"html_url": "https://github.com.acme.example/acme/shop", "private": False},
+        )
         for delivery in (
             *(
                 github("issue_comment", **comment, repository={"full_name": "acme/shop"} | each)
-                for each in (*hidden, {"private": False, "owner": {"visibility": "limited"}})
+                for each in hidden
             ),
-            gitlab(
-                "Note", object_attributes=NOTE, issue=LAB_TOPIC, project={"name": "a", "visibility_level": 10}
-            ),
+            gitea("issue_comment", **comment),
+            gitlab("Note", object_attributes=NOTE, issue=LAB_TOPIC),
         ):
             self.assertTrue(self.post_for(delivery).endswith("Fix the cart"))
 

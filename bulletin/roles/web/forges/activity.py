@@ -93,8 +93,8 @@ class Activity:
 class Origin:
     """Where an activity happened, and who caused it.
 
-    :param is_public: whether anybody may read the repository. Only then is a comment quoted, since a channel
-        has other readers, and keeps what the comment's author deletes.
+    :param is_public: whether it is certain that anybody may read the repository. Only then is a comment
+        quoted, since a channel has other readers, and keeps what the comment's author deletes.
     """
 
     repository: str

@@ -24,12 +24,12 @@ _FAILURES: Final = ("failure", "timed_out", "startup_failure")
 
 def origin(delivery: Fields) -> Origin:
     repository = delivery["repository"] or delivery["run.repository"]
-    # On Gitea, a repository that is not private is still hidden if its owner is.
-    is_hidden = repository["internal"] or repository.text("owner.visibility") not in {"", "public"}
+    # Any other server may require a login, and still call its repositories public. No delivery says so.
+    is_on_github_com = repository.text("html_url").startswith("https://github.com/")
     return Origin(
         repository.text("full_name") or delivery.text("organization.login"),
         delivery.text("sender.login", "pusher.login", "pusher.name", "run.trigger_user.login"),
-        is_public=repository["private"].value is False and not is_hidden,
+        is_public=is_on_github_com and repository["private"].value is False,
     )
 
 
@@ -86,7 +86,7 @@ def _review(event: str, delivery: Fields) -> Activity:
     return attrs.evolve(
         about,
         url=review.text("html_url") or about.url,
-        comment=review.text("body", "content"),
+        comment=review.text("body"),
         key=_review_key(review.text("id")) if action is Action.REVIEWED else "",
     )
 

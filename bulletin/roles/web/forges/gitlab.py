@@ -18,14 +18,13 @@ _TOPICS: Final = {"merge_request": Thing.MERGE_REQUEST, "issue": Thing.ISSUE, "c
 """The objects whose comments are posted. Snippets are omitted, since they may be private in a public project."""
 
 _SECRET_FLAGS: Final = ("object_attributes.confidential", "object_attributes.internal", "issue.confidential")
-_PUBLIC: Final = 20
 
 
 def origin(delivery: Fields) -> Origin:
     return Origin(
         delivery.text("project.path_with_namespace", "project.name"),
         delivery.text("user.username", "user_username", "user.name", "user_name"),
-        is_public=delivery.count("project.visibility_level") == _PUBLIC,
+        is_public=False,  # A server that requires a login may call its projects public too.
     )
 
 
@@ -70,7 +69,5 @@ def _comment(delivery: Fields, note: Fields) -> Activity | None:
     for field, thing in _TOPICS.items():
         if topic := delivery[field]:
             name = topic.text("id")[:7] if thing is Thing.COMMIT else topic.text("iid")
-            return Activity(
-                Action.COMMENTED, thing, note.text("url"), name, topic.text("title"), note.text("note")
-            )
+            return Activity(Action.COMMENTED, thing, note.text("url"), name, topic.text("title"))
     return None
