@@ -108,6 +108,15 @@ test('the replies for the user share a row for their thread', async (t) => {
   assert.deepEqual(home.mentions.threads.map((row) => [row.post.seq, row.root.seq, row.count]), [[4, 1, 2]]);
 });
 
+test("a group conversation's replies get no row, read or not", async (t) => {
+  const { store, home } = await openHome(t);
+  store.apply(posted(reply(4, 1), { attention: 1, quoted: post(1) }));
+  home.mentions.rows.put({ post: reply(3, 2), isListed: true });
+  assert.deepEqual(home.mentions.threads.map((row) => row.count), [1, 0]);
+  store.groups.set('Área 1', ['Zé Sá', 'Zé Sá Jr', 'Caíque']);
+  assert.deepEqual(home.mentions.threads, []);
+});
+
 test('the offline copy gets no post that may have been deleted', async (t) => {
   const { store, home } = await openHome(t);
   assert.equal(home.snapshot().spaces.length, 1);
@@ -354,6 +363,13 @@ test("a draft shows its thread's first post, which only a new draft reads again"
   assert.deepEqual([await write([2]), shown()], [0, [1, 2]]);
   store.apply(edited(post(1, { deleted: true })));
   assert.deepEqual(shown(), [undefined, 2]);
+});
+
+test('a draft does not quote a group conversation', async (t) => {
+  const { store, write, shown } = homeWithDrafts(t);
+  store.groups.set('Área 1', ['Zé Sá', 'Zé Sá Jr', 'Caíque']);
+  await write([1]);
+  assert.deepEqual(shown(), [undefined]);
 });
 
 test("a draft does not give away the user's anonymous question", async (t) => {

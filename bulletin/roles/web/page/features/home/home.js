@@ -283,10 +283,9 @@ export class Home {
 
   /** @param {{post: Post, count: number}} mention Whether it is a matter for another section. */
   #belongsElsewhere({ post, count }) {
-    const name = `#${post.channel}`;
-    if (count) return this.#isPrivate(name);
+    if (count) return false;
     // An announcement with @all must not return as a mention once it is read.
-    return this.board.announcements.has(name.slice(1)) && !post.mencoes?.includes(this.board.user);
+    return this.board.announcements.has(post.channel ?? '') && !post.mencoes?.includes(this.board.user);
   }
 
   /** @param {Post[]} questions These have a row already, which counts their unread replies. */

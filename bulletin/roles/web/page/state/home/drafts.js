@@ -27,7 +27,7 @@ export class ThreadDrafts {
 
   /**
    * `post` is the thread's first post, unless it is deleted, blocked or not loaded.
-   * Screens get projected, so the user's own anonymous question is left out too.
+   * Screens get projected, so a group conversation's post and the user's anonymous question are left out too.
    */
   get threads() {
     const { channels, user, hasAskedAnonymously } = this.store;
@@ -36,7 +36,8 @@ export class ThreadDrafts {
       const { name, root } = parsePlace(key);
       if (!root || !channels.has(name.slice(1))) return [];
       const post = posts.get(key) ?? this.#copied(name, root);
-      return { key, name, seq: root, post: post && hasAskedAnonymously(post) ? undefined : post };
+      const isHidden = this.store.isGroup(name) || (post && hasAskedAnonymously(post));
+      return { key, name, seq: root, post: isHidden ? undefined : post };
     });
   }
 

@@ -46,6 +46,7 @@ export class Mentions {
    * Returns one post for each thread: its first unread one of the highest `Rank`, or else its newest.
    * The threads are sorted by that rank, and then the newest come first.
    * An archived space's threads are listed as read, because the badges don't count them.
+   * Group conversations are left out, read or not, because Home may be on a projector.
    */
   get threads() {
     const { unread, isArchivedInSpace } = this.store;
@@ -56,7 +57,7 @@ export class Mentions {
     };
     /** @type {Map<string, Post>} */
     const posts = new Map();
-    for (const post of this.#posts) {
+    for (const post of this.#posts.filter(({ channel }) => !this.store.isGroup(`#${channel}`))) {
       const other = posts.get(threadKey(post));
       if (!other || rank(post) >= Math.max(Rank.REPLY, rank(other))) posts.set(threadKey(post), post);
     }
