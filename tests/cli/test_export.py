@@ -213,11 +213,11 @@ class ExportTests(CommandTestCase):
     def test_failed_export_leaves_the_earlier_one_whole(self):
         self.run_command("publish", "geral", "first")
         self.export()
-        before = {path: path.read_bytes() for path in self.to.rglob("*") if path.is_file()}
+        before = self.files_in(self.to)
         self.attach("plan.txt")
         self.board.refuses = lambda request: isinstance(request, Download) and Refusal(Code.INVALID_FIELD)
         self.export(status=1)
-        self.assertEqual({path: path.read_bytes() for path in self.to.rglob("*") if path.is_file()}, before)
+        self.assertEqual(self.files_in(self.to), before)
 
     def test_channel_deleted_during_the_export_is_skipped(self):
         self.run_command("create", "other")
@@ -237,6 +237,39 @@ class ExportTests(CommandTestCase):
         self.export()
         self.environment |= {"BULLETIN_USER": "bia", "BULLETIN_TOKEN": self.board.account("bia")}
         self.export(status=1)
+
+    def files_in(self, folder):
+        return {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+    def test_export_from_before_a_restore_is_not_overwritten(self):
+        self.run_command("publish", "geral", "lost")
+        self.export()
+        before = self.files_in(self.to)
+        self.board.servers[0].core.replica.journal.board_id = "2e57032ed2"
+        self.export(status=1)
+        self.assertEqual(self.files_in(self.to), before)
+        self.to = self.folder / "another"
+        self.export()
+
+    def test_export_without_a_board_id_is_moved_aside_once(self):
+        self.attach("plan.txt")
+        self.export()
+        for folder in "earlier-1", "earlier-2":  # An older client drops the id again.
+            manifest = json.loads((self.to / "export.json").read_text())
+            del manifest["board_id"]
+            (self.to / "export.json").write_text(json.dumps(manifest))
+            files = self.files_in(self.to)
+            before = {path: data for path, data in files.items() if path.parts[0] != "earlier-1"}
+            self.run_command("publish", "geral", folder)
+            self.assertEqual(self.texts(self.export()["geral"])[-1], folder)
+            self.assertIn(str(self.to / folder), self.screen.stderr_lines[0])
+            self.export()
+            self.assertEqual(self.files_in(self.to / folder), before)
+        self.assertEqual(len(list(self.to.glob("earlier-*"))), 2)
+
+    def test_public_channel_is_exported_without_the_users_token(self):
+        del self.environment["BULLETIN_TOKEN"]
+        self.assertEqual(list(self.export("geral")), ["geral"])
 
     def test_nothing_is_written_for_an_unknown_channel_or_without_the_users_token(self):
         self.export("geral", "gerl", status=1)

@@ -7,6 +7,7 @@
     channels/geral.files/12-1/plano.pdf       the first attachment of post 12
     private/bia.html, bia.jsonl, bia.files    the private conversation with bia
     private/grupo-1f0c9a7be342.html, …        a group conversation
+    earlier-1/index.html, …                   an export that was moved aside, because it has no board id
 """
 
 import json
@@ -15,6 +16,7 @@ import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
 from hashlib import sha256
+from itertools import count
 from pathlib import Path, PurePosixPath
 from typing import IO, Final
 
@@ -34,6 +36,7 @@ MANIFEST: Final = "export.json"
 PERSONAL_DATA: Final = "personal-data.json"
 CHANNELS: Final = "channels"
 PRIVATE: Final = "private"
+_CONTENTS: Final = (INDEX, PERSONAL_DATA, CHANNELS, PRIVATE)
 
 FILE_NAME_BYTES_MAX: Final = 140
 """Longer attachment names are truncated. Encrypted home directories allow only 143 bytes."""
@@ -107,16 +110,22 @@ class Conversation:
 class ExportDirectory:
     """A directory that holds the export of one user from one board.
 
+    :param board: the board's address.
+    :param board_id: the id that a restore changes. A restored board has lost posts, and reuses their numbers,
+        so it must not update an earlier export. It is empty for an export that is always written anew.
     :raises UserError: exporting there would overwrite other files, or another export.
     """
 
-    def __init__(self, root: Path, board: str, user: str) -> None:
+    def __init__(self, root: Path, board: str, user: str, board_id: str = "") -> None:
         self.root = root
+        self.moved_to: Path | None = None
+        """The folder into which an earlier export without a board id has been moved."""
+        self._board_id = board_id
         self._source = {"board": board, "user": user}
         self._conversations: dict[tuple[bool, str], Conversation] = {}
         if exists(root / MANIFEST):
             self._load_manifest()
-        elif taken := [name for name in (INDEX, PERSONAL_DATA, CHANNELS, PRIVATE) if exists(root / name)]:
+        elif taken := [name for name in _CONTENTS if exists(root / name)]:
             raise self._foreign_file_error(taken[0])
         root.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.save_manifest()
@@ -150,7 +159,8 @@ class ExportDirectory:
         self.save_manifest()
 
     def save_manifest(self) -> None:
-        manifest = {**self._source, "conversations": [attrs.asdict(each) for each in self.conversations]}
+        conversations = [attrs.asdict(each) for each in self.conversations]
+        manifest = {**self._source, "board_id": self._board_id, "conversations": conversations}
         with self.replace(PurePosixPath(MANIFEST)) as file:
             file.write(json.dumps(manifest, indent=1).encode() + b"\n")
 
@@ -176,6 +186,13 @@ class ExportDirectory:
                 self.add(Conversation(**fields))
         except ValueError, KeyError, TypeError:
             raise self._foreign_file_error(MANIFEST) from None
+        earlier_id = manifest.get("board_id")
+        if earlier_id and earlier_id != self._board_id:
+            template = N_(
+                "{directory} holds an export of another board, or of this one before it was restored. It may "
+                "have the only copy of some posts. Choose another directory."
+            )
+            raise UserError(template, directory=str(self.root))
         if source != self._source and source["user"] == self._source["user"]:
             template = N_(
                 "{file} belongs to an export of the board at {old}. Choose another directory. If that board "
@@ -188,6 +205,22 @@ class ExportDirectory:
                 N_("{directory} holds an export of another user or board. Choose another directory."),
                 directory=str(self.root),
             )
+        if self._board_id and not earlier_id:  # The board may have been restored since.
+            self._move_aside()
+
+    def _move_aside(self) -> None:
+        """Move the export into a folder. The root itself may be a mount point, or hold other files.
+
+        The manifest goes last, so that the next run finishes an interrupted move.
+        """
+        names = [name for name in (*_CONTENTS, MANIFEST) if exists(self.root / name)]
+        folders = (self.root / f"earlier-{number}" for number in count(1))
+        folder = next(each for each in folders if not any(exists(each / name) for name in names))
+        folder.mkdir(mode=0o700, exist_ok=True)
+        for name in names:
+            (self.root / name).rename(folder / name)
+        self._conversations.clear()
+        self.moved_to = folder
 
     def _foreign_file_error(self, name: str) -> UserError:
         return UserError(

@@ -25,6 +25,7 @@ from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.operations.bots import ListUpdates, Updates, split_cursor
 from bulletin.core.operations.directory import FOUND_MAX, FindPeople, PeopleFound
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.table import ReadLevel
@@ -64,7 +65,7 @@ async def export(host: CommandRunner, names: Sequence[str], to: Path, space: Seq
             host.show.notice(
                 N_("You have no password, so your private messages to users who have one cannot be exported.")
             )
-        directory = ExportDirectory(to, ",".join(sorted(host.board.link.settings.brokers)), host.board.user)
+        directory = await _open_directory(host, to)
         erased = await _find_erased(host, directory, conversations)
         if erased and names and ERASED_NAME not in names and ERASED_NAME in await host.board.partners():
             conversations.append(Conversation(ERASED_NAME, True))
@@ -77,6 +78,20 @@ async def export(host: CommandRunner, names: Sequence[str], to: Path, space: Seq
     host.show.say(N_("Done. Open {file} in a browser."), file=str(to / INDEX))
     if names and host.link.caller.token:
         await _say_partial_spaces(host, conversations)
+
+
+async def _open_directory(host: CommandContext, root: Path) -> ExportDirectory:
+    board = host.board
+    # A cursor has the board's id, and every reader gets one, also over HTTP.
+    board_id, _ = split_cursor((await board.ask(ListUpdates(ReadLevel.LINEARIZABLE), Updates)).cursor)
+    directory = ExportDirectory(root, ",".join(sorted(board.link.settings.brokers)), board.user, board_id)
+    if directory.moved_to:
+        message = N_(
+            "The earlier export was moved to {directory}, because an older version wrote it. It may have "
+            "posts that the board no longer has. Delete it if you don't need them."
+        )
+        host.show.notice(message, directory=str(directory.moved_to))
+    return directory
 
 
 async def _say_partial_spaces(host: CommandContext, conversations: Sequence[Conversation]) -> None:
