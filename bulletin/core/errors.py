@@ -766,6 +766,17 @@ class Reason(Enum):
         "visitante_canal_privado",
         N_("An invitation for guests names only public channels. A private channel's owner adds them later."),
     )
+    GUEST_OPENS_CHANNEL = (
+        "visitante_abre_canal",
+        N_(
+            "A guest can't make a channel public, or restore a public one, because it would show them every "
+            "member. Ask an administrator."
+        ),
+    )
+    KEPT_GUEST_OUTSIDE = (
+        "visitante_fora_do_canal",
+        N_("One of the guests to keep is not in this channel. Check the names, and try again."),
+    )
     JOIN_RULE_UNDECIDED = (
         "regra_sem_escolha",
         N_(

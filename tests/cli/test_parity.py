@@ -46,6 +46,7 @@ ENTRY_POINTS = {
     "warnings": (None, None, None),  # for the page
     "busiest": (None, None, None),  # for `doctor` and the page
     "preview_removal": ("webhooks_revoked_by_removal", "channel", None),
+    "preview_change": (None, "channel", "public"),  # the library doesn't ask
     "check_webhook": (None, None, None),  # for the web role
     "updates": ("updates", None, None),  # for programs
     "people": ("people", "people", "users"),

@@ -362,6 +362,15 @@ def guests(board):
 
 
 @scene
+def closing_a_channel(board):
+    board.do("ana", "channel", channel="parceria")
+    board.set("ana", "papel", "membro", channel="parceria", which="caio")
+    board.do("ana", "publish", channel="parceria", message="oi")
+    board.do("ana", "preview_change", channel="parceria", private=True, keep_days=1, keep_posts=1)
+    board.set("ana", "privado", channel="parceria", keep_guests=["caio"])
+
+
+@scene
 def trash(board):
     board.do("ana", "trash", channel="forum")
     board.do("ana", "list_trash")

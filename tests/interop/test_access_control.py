@@ -188,6 +188,7 @@ class AccessControlTests(BoardTestCase):
             "restore": ({"user": caio, "channel": self.trashed},),
             "delete_trashed": ({"user": caio, "channel": self.trashed},),
             "list_trash": ({"user": ana},),
+            "preview_change": ({"channel": private, "private": False}, {"channel": public, "keep_posts": 1}),
             "check_move": ({"channel": private, "space": private},),
             "delete_recent": ({"user": caio, "which": ana}, {"user": ana, "which": ana}, {"which": ana}),
             "create_link": (

@@ -7,6 +7,7 @@ from bulletin.core.board.handlers.group_conversations import OPEN_GROUP, GroupMe
 from bulletin.core.board.handlers.marks import PIN, REACT, Pin, Reaction
 from bulletin.core.board.handlers.posts import PUBLISH, SEND
 from bulletin.core.board.handlers.setting_changes import draft_change
+from bulletin.core.board.handlers.trash import RESTORE, TRASH, TrashScope
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK, WebhookChange
 from bulletin.core.errors import Reason
 from bulletin.core.operations.people import CreateLink
@@ -40,6 +41,8 @@ def random_writes(rng):
             draft_change("convida", rng.choice(MEMBERS[:2]), "", flag),
             draft_change("administrador", "", MEMBERS[0], flag),
             invitation.draft(),
+            draft_change("privado", channel, "", flag),
+            RESTORE.draft(channel, None),
             role,
         )
         by_member = (
@@ -54,13 +57,20 @@ def random_writes(rng):
             SetRoles(user, channel, **{"members" if flag else "remove": (other,)}).draft(),
             CreateLink(user, LinkKind.JOIN, channel * 22, space=channel).draft(),
             JoinSpace(user, channel * 22).draft(),
-            draft_change("privado", channel, "", flag),
+            *[draft_change("privado", channel, "", flag)] * 2,
+            draft_change("privado", channel, "", True, kept_guests=[other]),
+            draft_change("papel", channel, user, None),
             *(draft_change(each, channel, "", flag and rng.choice("abc")) for each in ("espaco", "topico")),
             role,
         )
         roll = rng.random()
         if roll < 0.05:
             yield first_login(rng.choice(NEWCOMERS), rng.choice(("g", channel)) * 22)
+        elif roll < 0.08:  # Guests would otherwise rarely own a channel.
+            yield "", AuthMethod.ADMINISTRATOR, draft_change("papel", channel, user, "dono")
+            closing = draft_change("privado", channel, "", True), draft_change("privado", channel, "", None)
+            trashing = TRASH.draft(channel, TrashScope()), RESTORE.draft(channel, None)
+            yield from ((user, user.encode(), draft) for draft in (closing if flag else trashing))
         elif roll < 0.25:
             yield "", AuthMethod.ADMINISTRATOR, rng.choice(by_operator)
         else:
@@ -70,6 +80,7 @@ def random_writes(rng):
 class GuestTests(ComparisonCase):
     def test_model_refuses_the_same_writes(self):
         expected = Reason.NOT_FOR_GUESTS, Reason.GUEST_OUT_OF_REACH, Reason.GUEST_WITH_POWERS
+        expected += Reason.GUEST_OPENS_CHANNEL, Reason.KEPT_GUEST_OUTSIDE
         self.assertLessEqual(
             {each.word for each in expected},
             self.compare(random_writes, range(3)),

@@ -4,7 +4,7 @@ A setting has at most one `ChangeRule`, so the order of its checks never depends
 A setting without one is stored and audited as its declaration says.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple, Self
 
 import attrs
@@ -41,6 +41,7 @@ class SettingChange(Payload):
     :param limits: for a removal of expired posts, the ``retention_limits`` under which they expired.
         It is None before `Gate.CONDITIONAL_EXPIRY`, and the removal is then unconditional.
     :param whole_space: confirms that archiving a space's first channel is meant for all its channels.
+    :param kept_guests: the guests who stay in a public channel that becomes private.
     """
 
     setting: AnySetting = attrs.field(converter=any_setting)
@@ -52,6 +53,7 @@ class SettingChange(Payload):
     generation: int | None = None
     limits: list[int | None] | None = attrs.field(default=None, hash=False)  # a list is unhashable
     whole_space: bool = False
+    kept_guests: Sequence[str] = attrs.field(default=(), hash=False)
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:

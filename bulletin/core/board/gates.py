@@ -169,3 +169,8 @@ class Gate:
     """``set_roles`` also adds members to a channel that is in no space."""
     GUESTS: Final = 15
     """On a team's board, a space's link creates guests, and a new join rule must say whom it admits."""
+
+    GUESTS_OPEN_NOTHING: Final = 16
+    """A guest can't make a channel public or restore a public one, and can leave only their own channels."""
+    PRIVATE_DROPS_GUESTS: Final = 16
+    """A public channel that becomes private loses its guests, except those whom the command names."""

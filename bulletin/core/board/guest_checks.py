@@ -3,7 +3,7 @@
 A command that needs access to a channel is open to the guests who have a role there. Any other is refused
 unless it declares ``for_guests``, so a new one is not open to guests by accident.
 
-No gate is needed, since no earlier level has guests.
+The rules that guests have had from their beginning need no gate, since no earlier level has guests.
 """
 
 from collections.abc import Callable, Iterable
@@ -15,6 +15,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.command_rules import COMMAND_RULES, Access, CommandRule
 from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers import (
     accounts,
     group_conversations,
@@ -79,8 +80,10 @@ def _check_group(
 
 
 def _check_roster(
-    settings: BoardSettings, actor: Actor, _command: Command, change: spaces.RosterChange
+    settings: BoardSettings, actor: Actor, command: Command, change: spaces.RosterChange
 ) -> None:
+    if actor.revision >= Gate.GUESTS_OPEN_NOTHING:
+        _require_role(settings, actor, command.target)
     _require_seen(settings, actor, (user for user, role in change.roles if role), "membros")
 
 
@@ -88,7 +91,9 @@ def _check_setting(settings: BoardSettings, actor: Actor, _command: Command, cha
     if change.setting == SPACE:
         _refuse()
     # Any member may set the topic of a public channel without an owner.
-    if RULES[change.setting].of_channel and (change.setting, change.value) != (ROLE, None):
+    # Anybody may leave a channel, which fails only if it is in the trash, and so would tell a guest that.
+    is_exempt = (change.setting, change.value) == (ROLE, None) and actor.revision < Gate.GUESTS_OPEN_NOTHING
+    if RULES[change.setting].of_channel and not is_exempt:
         _require_role(settings, actor, change.subject)
     if change.setting == ROLE and change.value:
         _require_seen(settings, actor, [change.which], "qual")

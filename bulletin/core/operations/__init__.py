@@ -23,6 +23,7 @@ The other subjects::
     settings, trash, reports        settings; the trash; reports of posts
     directory, contact, teachers    finding people; who may write privately; the list of teachers
     read_positions                  saving many read positions at once
+    consequences                    what a change of a channel's privacy or retention would do
     removal                         what removing somebody ends, and leaves usable
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
     bots, webhooks, push            bots; webhooks; Web Push
@@ -39,6 +40,7 @@ from bulletin.core.operations import (  # noqa: F401
     basics,
     bots,
     channels,
+    consequences,
     contact,
     directory,
     email,

@@ -20,6 +20,7 @@ from bulletin.core.board.settings import (
     KEEP_DAYS,
     KEEP_POSTS,
     MUTED,
+    PRIVATE,
     QUIET_HOURS,
     RATE_LIMITED,
     READ_POSITION,
@@ -32,6 +33,7 @@ from bulletin.core.board.settings import (
     TOPIC,
 )
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.input_checks.chosen_text import check_label
 from bulletin.core.input_checks.imitations import (
@@ -42,6 +44,7 @@ from bulletin.core.input_checks.imitations import (
     check_moved_title,
     check_title,
 )
+from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.notifications.quiet_hours import normalize_quiet_hours
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import (
@@ -70,6 +73,7 @@ from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
     Field,
     Fields,
+    list_of,
 )
 
 _AUDIT_LIMIT_MAX: Final = 100_000
@@ -88,6 +92,9 @@ _VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 _GENERATION: Final = number_field("geracao generation", 0, GENERATION_MAX)
 _WHOLE_SPACE: Final = Field("espaco_inteiro whole_space", is_true, default=False)
+_KEEP_GUESTS: Final = Field(
+    "manter_visitantes keep_guests", list_of(validation.name, CHANNEL_MEMBERS_MAX), ()
+)
 
 
 def _read_value(what: str, fields: Fields) -> Any:
@@ -128,7 +135,10 @@ def _read_set(fields: Fields) -> SetSetting:
     generation = _GENERATION.read(fields) if what == READ_POSITION else None
     whole_space = what == ARCHIVED and _WHOLE_SPACE.read(fields)
     user = OPTIONAL_USER.read(fields)
-    return SetSetting(user, what, channel, which, raw, keeps_webhooks, only_higher, generation, whole_space)
+    kept_guests = _KEEP_GUESTS.read(fields) if what == PRIVATE and raw else ()
+    return SetSetting(
+        user, what, channel, which, raw, keeps_webhooks, only_higher, generation, whole_space, kept_guests
+    )
 
 
 @operation("ajustar", "set", result=Noted, budget=budgets.WRITE, read=_read_set)
@@ -142,6 +152,7 @@ class SetSetting(Write):
     :param only_higher: whether a read position, a role or a mute stays if the new one is lower.
     :param generation: of a read position. The higher pair of generation and value stays.
     :param whole_space: confirms that archiving a space's first channel is meant for all its channels.
+    :param kept_guests: the guests who stay in a public channel that becomes private. The others are removed.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -153,9 +164,10 @@ class SetSetting(Write):
     only_higher: Annotated[bool, ONLY_HIGHER] = False
     generation: Annotated[int | None, _GENERATION] = None
     whole_space: Annotated[bool, _WHOLE_SPACE] = False
+    kept_guests: Annotated[tuple[str, ...], _KEEP_GUESTS] = ()
 
     def first_level(self) -> int:
-        return RULES[self.what].first_level
+        return 27 if self.kept_guests else RULES[self.what].first_level
 
     def commit_delay(self) -> float:
         return BACKGROUND_DELAY_SECONDS if self.what == READ_POSITION else 0.0
@@ -179,6 +191,7 @@ class SetSetting(Write):
             only_higher=self.only_higher,
             generation=self.generation,
             whole_space=self.whole_space,
+            kept_guests=self.kept_guests,
         )
 
     def named_space(self) -> str:

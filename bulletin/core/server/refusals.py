@@ -1,5 +1,6 @@
 """Adapts a refusal to what its recipient may know."""
 
+from collections.abc import Callable
 from typing import Final
 
 import attrs
@@ -22,6 +23,9 @@ _LOGINS_BY_NAME: Final = Credential.NAME, Credential.PASSWORD
 _TELLING_CODES: Final = Code.USER_REMOVED, Code.ID_REUSED
 """These would tell a stranger about names. A refused request uses up its id only if no similar name exists."""
 
+_DESCRIBING_A_CHANNEL: Final = Code.FORBIDDEN, Code.NAME_IN_USE, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_POST
+"""Which of these refuses a request, and why, depends on a channel's state, such as being in the trash."""
+
 _NAMING_A_SPACE: Final = (
     Reason.ROLE_OF_SPACE,
     Reason.SPACE_IS_PRIVATE,
@@ -34,6 +38,7 @@ _NAMING_A_SPACE: Final = (
 def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal, time: float) -> Refusal:
     """Adjust the details of a refusal to the user's read permissions.
 
+    A guest gets the same refusal for every channel that is not theirs, whatever its state.
     A suggested similar name is removed if it would reveal a private channel. If a write is forbidden in
     a channel that the user may read, and the channel is closed for a reason, the refusal gives it.
     """
@@ -51,6 +56,8 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal, 
     if _wants_removed_name(settings, request.operation, refusal):
         # A namesake must be told neither to ask for that account, nor that it may be theirs.
         return attrs.evolve(refusal, similar=None, reason=Reason.NAME_OF_REMOVED_USER)
+    if discreet := _without_channel_state(settings, request, refusal):
+        return discreet
     if refusal.reason in _NAMING_A_SPACE:
         space = _refusing_space(settings, request.operation, refusal)
         return attrs.evolve(refusal, space=space) if role_of(settings, request.user, auth, space) else refusal
@@ -65,9 +72,14 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal, 
     ):
         # The suggestion would reveal a hidden or erased name, or which private channel has a guessed title.
         return attrs.evolve(refusal, similar=None)
-    operation = request.operation
     if refusal.code is Code.NOT_AUTHORIZED:
         return attrs.evolve(refusal, reason=_reason_to_log_in(settings, request, refusal))
+    return _with_closing_reason(settings, request.operation, refusal, is_readable)
+
+
+def _with_closing_reason(
+    settings: BoardSettings, operation: object, refusal: Refusal, is_readable: Callable[[str], bool]
+) -> Refusal:
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
     draft = operation.draft() if refusal.code is Code.FORBIDDEN else None
@@ -77,6 +89,24 @@ def adjust_refusal(settings: BoardSettings, request: Request, refusal: Refusal, 
         else None
     )
     return attrs.evolve(refusal, reason=reason)
+
+
+def _without_channel_state(settings: BoardSettings, request: Request, refusal: Refusal) -> Refusal | None:
+    """Return what replaces a refusal that would describe a hidden channel to a guest, or None."""
+    if request.user not in settings.guests.names or refusal.code not in _DESCRIBING_A_CHANNEL:
+        return None
+    named = list(filter(settings.channels.exists, _named_channels(request.operation)))
+    if any(request.user not in settings.roles.stored_roles_in(name) for name in named):
+        return Refusal(Code.FORBIDDEN, definite=refusal.definite)
+    if not named and refusal.reason in (Reason.IN_TRASH, Reason.BEING_DELETED):
+        return attrs.evolve(refusal, reason=None)  # The guest has guessed a title.
+    return None
+
+
+def _named_channels(operation: object) -> list[str]:
+    """Return the names in the fields by which requests address a channel or a space."""
+    fields = getattr(operation, "query", operation)  # A request for history keeps them in its page's query.
+    return [getattr(fields, field, None) or "" for field in ("channel", "space", "stream")]
 
 
 def _reason_to_log_in(settings: BoardSettings, request: Request, refusal: Refusal) -> Reason | None:

@@ -43,6 +43,7 @@ from bulletin.core.board.reading.selections import (
     ByAuthors,
     ClassList,
     ClockRange,
+    ExpiringPosts,
     ForUser,
     HomeSections,
     Listed,
@@ -67,6 +68,7 @@ from bulletin.storage.indexes.search_index import IndexEntry, SearchIndex
 from bulletin.storage.indexes.unread_queries import unread_state
 from bulletin.storage.sql.author_scans import recent_posts, scan_posts
 from bulletin.storage.sql.clock_order import posts_in_range
+from bulletin.storage.sql.expiring_posts import count_expiring
 from bulletin.storage.sql.history import add_quoted, unread_by_sender
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.people import run_people_query
@@ -113,7 +115,14 @@ def needs_index(query: SearchQuery) -> bool:
     """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
     return not isinstance(
         query.selection,
-        Listed | UnreadMessages | ClockRange | ReceivedSince | ByAuthors | PartnersOf | ClassList,
+        Listed
+        | UnreadMessages
+        | ClockRange
+        | ReceivedSince
+        | ExpiringPosts
+        | ByAuthors
+        | PartnersOf
+        | ClassList,
     )
 
 
@@ -168,6 +177,7 @@ def run_query(
             | UnreadMessages()
             | ClockRange()
             | ReceivedSince()
+            | ExpiringPosts()
             | ByAuthors()
             | PartnersOf()
             | ClassList()
@@ -187,6 +197,9 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
         case ReceivedSince():
             with transaction(tables), closing(recent_posts(tables, query.selection)) as recent:
                 return build_search_page(recent, query)
+        case ExpiringPosts():
+            with transaction(tables):
+                return count_expiring(tables, query.selection)
         case ByAuthors():
             with transaction(tables):
                 return scan_posts(tables, query.selection, query)

@@ -66,7 +66,7 @@ def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator
     for number, purged, skipped in selection.streams:
         if (stream := read_stream(tables, number)) is None:
             continue
-        first = _first_since(tables, number, range(purged + 1, stream.seq + 1), selection.time)
+        first = first_since(tables, number, range(purged + 1, stream.seq + 1), selection.time)
         # A deleted post for whose range there is no room would be found again and again.
         with_deleted = selection.with_deleted and len(skipped) < RANGES_MAX
         for run in reversed(gaps(skipped, first, stream.seq)):
@@ -79,7 +79,9 @@ def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator
                         yield post
 
 
-def _first_since(tables: apsw.Connection, number: int, seqs: range, time: float) -> int:
+def first_since(tables: apsw.Connection, number: int, seqs: range, time: float) -> int:
+    """Return the first of a stream's ``seqs`` that was received at ``time`` or later, or else their end."""
+
     def is_recent(seq: int) -> bool:
         return any(post.received >= time for _, post in read_posts(tables, [post_key(number, seq)]))
 

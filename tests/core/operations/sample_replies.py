@@ -11,6 +11,7 @@ from bulletin.core.operations.accounts import Account, AccountList
 from bulletin.core.operations.anonymous import AskerRevealed
 from bulletin.core.operations.bots import Bot, BotList, Updates
 from bulletin.core.operations.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
+from bulletin.core.operations.consequences import Consequences
 from bulletin.core.operations.contact import ContactChecked, ContactPreview, Unsupervised
 from bulletin.core.operations.directory import (
     ClassListColumn,
@@ -173,6 +174,7 @@ EXAMPLES = {
     TrashList: TrashList(
         (TrashedItem("calc", "", True, "", ("calc",), 2, 9, 0, "ana", 2e9, 3e9, True, False, 1e9, 7),)
     ),
+    Consequences: Consequences(True, True, 9, 2, ("eva",), ("gil",)),
     MovePreview: MovePreview(("ana",), ("bia",)),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
     ClassListRead: ClassListRead(

@@ -63,7 +63,7 @@ from tests.equipment.linearizability.account_model import (
 from tests.equipment.linearizability.anonymity_model import PSEUDONYM, Anonymity
 from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.equipment.linearizability.contact_model import Contact
-from tests.equipment.linearizability.guest_model import Guests
+from tests.equipment.linearizability.guest_model import Guests, drop_guests_before, privacy_refusal
 from tests.equipment.linearizability.identity_model import Identities
 from tests.equipment.linearizability.report_model import ModelReport, Reports
 from tests.equipment.linearizability.request_content import content_of_command
@@ -958,6 +958,7 @@ class BoardModel:
         if is_position and isinstance(change.value, int) and self._gives_receipts(change):
             change = attrs.evolve(change, value=min(change.value, len(self._posts[change.which])))
         self.accounts.revoke_webhooks_before(requester, change, command.revision)
+        drop_guests_before(self.accounts, requester, change, command.revision)
         new_roles = {change.which: change.value} if change.setting == "papel" else {}
         self._spaces.pass_on_links(requester, change.subject, new_roles, command.revision)
         change = self.accounts.with_longer_mute(change, command)
@@ -1041,6 +1042,7 @@ class BoardModel:
             or self.accounts.person_refusal(requester, change, command.time)
             or self._value_refusal(change)
             or self.accounts.guest_refusal(change)
+            or privacy_refusal(self.accounts, requester, change, command.revision)
         )
 
     def _value_refusal(self, change: SettingChange) -> Code | None:

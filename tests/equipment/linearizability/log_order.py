@@ -188,6 +188,7 @@ class _Replay:
     _hidden_misses: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     """The writes with an attempt that found no post, and was refused as forbidden so as not to reveal that."""
     _was_invite_only: bool = attrs.field(init=False, default=False)
+    _ever_guests: set[str] = attrs.field(init=False, factory=set)
     _logged_in: set[str] = attrs.field(init=False, factory=set)
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
@@ -202,6 +203,8 @@ class _Replay:
         self._last, self._time = position, command.time
         outcome = self.model.apply(command, position)
         self._was_invite_only |= self.model.accounts.get("politica") == "convite"
+        if self._was_invite_only:
+            self._ever_guests.update(filter(self.model.accounts.is_guest, self.model.users))
         if command.kind in (CommandKind.LOGIN, CommandKind.SSO_LOGIN) and command.payload:
             payload = command.payload
             if command.kind == CommandKind.SSO_LOGIN:
@@ -338,6 +341,12 @@ class _Replay:
                     and method in (AuthMethod.UNAUTHENTICATED, AuthMethod.INVALID_TOKEN)
                     for _, each, method in attempts
                 )
+            )
+            # A guest gets one refusal for every channel that is not theirs. Again, the state at the reply counts.
+            is_masked |= (
+                call.request.user in self._ever_guests
+                and answer.code is Code.FORBIDDEN
+                and outcome.refused in (Code.NAME_IN_USE, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_POST)
             )
             wrong = answer.code is not outcome.refused and not (early or is_masked)
             if answer.definite and wrong and (is_from_log or not outcome.refused):

@@ -137,6 +137,7 @@ def _content_of_setting_request(request: Write) -> RequestContent:
                     keeps_webhooks,
                     only_higher=request.only_higher,
                     whole_space=request.whole_space,
+                    kept_guests=request.kept_guests,
                 ),
             )
     return _content_of_question_request(request)

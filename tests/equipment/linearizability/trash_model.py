@@ -13,6 +13,7 @@ from bulletin.core.board.handlers.trash import TrashScope
 from bulletin.core.errors import Code
 from tests.equipment.linearizability.account_model import Accounts, Requester
 from tests.equipment.linearizability.command_kinds import CommandKind
+from tests.equipment.linearizability.guest_model import may_open
 from tests.equipment.linearizability.space_model import Spaces
 
 _CLOSING = ("privado", "arquivado")
@@ -50,8 +51,9 @@ class Trash:
             return refused
         if command.kind == CommandKind.TRASH:
             return self._trash(requester, name, TrashScope.unpack(command.payload))
-        change = self._restore if command.kind == CommandKind.RESTORE else self.begin_deletion
-        return change(requester, name)
+        if command.kind == CommandKind.RESTORE:
+            return self._restore(requester, name, command.revision)
+        return self.begin_deletion(requester, name)
 
     def begin_deletion(self, requester: Requester, name: str) -> Code | None:
         channels = self.spaces.channels_in(name) or [name]
@@ -68,11 +70,13 @@ class Trash:
         self.accounts.values["lixeira", name, ""] = mark
         return None
 
-    def _restore(self, requester: Requester, name: str) -> Code | None:
+    def _restore(self, requester: Requester, name: str, revision: int) -> Code | None:
         get, values, parent = self.accounts.get, self.accounts.values, self._parent(name)
         if get("apagando", name) or get("lixeira", parent) or self._is_held(requester, name):
             return Code.FORBIDDEN
         added = get("lixeira", name).added
+        if "privado" in added and not may_open(self.accounts, requester, revision):
+            return Code.FORBIDDEN
         reopened = 1 + sum(("arquivado", each, "") not in values for each in self.spaces.channels_in(name))
         if "arquivado" in added and not get("arquivado", parent) and not self.spaces.has_room(reopened):
             return Code.FULL

@@ -8,7 +8,9 @@ They *see* the administrators, and the readers of those channels. A member sees 
 from collections.abc import Iterable, Set as AbstractSet
 
 from bulletin.core.board.access.permissions import is_private, needs_role
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.setting_values import GuestInvitation
 from bulletin.core.board.settings import ADMINISTRATOR, INVITE_ONLY, PURPOSE, TEAM
@@ -67,6 +69,18 @@ class Sight:
         if not self.is_limited:
             return frozenset()
         return (self._guests if self._has_members else set(everybody)) - self._near
+
+
+def guests_in(settings: BoardSettings, channel: str) -> list[str]:
+    """Return a channel's guests in sorted order. Their bots are left out, since a bot follows its owner."""
+    guests = settings.guests.names.intersection(settings.roles.roles_in(channel))
+    return sorted(user for user in guests if not settings.bots.owner_of(user))
+
+
+def may_open_channels(settings: BoardSettings, actor: Actor) -> bool:
+    """Return whether a user may turn a closed channel into a public one, which shows a guest every member."""
+    is_guest = actor.auth is AuthMethod.TOKEN and actor.user in settings.guests.names
+    return not is_guest or actor.revision < Gate.GUESTS_OPEN_NOTHING
 
 
 def stored_mentions(settings: BoardSettings, channel: str, mentioned: Iterable[str]) -> tuple[str, ...]:

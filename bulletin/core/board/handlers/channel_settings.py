@@ -2,7 +2,9 @@
 
 from typing import Final
 
+from bulletin.core.board.access.audit_log import audit_side_effects
 from bulletin.core.board.access.contact import approve_if_teacher
+from bulletin.core.board.access.guests import guests_in, may_open_channels
 from bulletin.core.board.access.permissions import check_channel_kind, is_claimed, is_moderator, is_private
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -10,6 +12,7 @@ from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, is_declared_writer, on_change
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.roles import assign_role
 from bulletin.core.board.handlers.space_settings import check_not_archived, check_space, is_title_taken
 from bulletin.core.board.setting_values import AuthoredTopic
 from bulletin.core.board.settings import (
@@ -17,6 +20,7 @@ from bulletin.core.board.settings import (
     ANNOUNCING,
     ARCHIVED,
     PRIVATE,
+    ROLE,
     THREADED,
     TITLE,
     TOPIC,
@@ -94,17 +98,37 @@ for _kind in (THREADED, *ANNOUNCING):
 
 
 def _check_privacy(board: BoardState, actor: Actor, change: SettingChange) -> None:
-    if not change.value and board.settings.spaces.space_of(change.subject):
+    settings, channel = board.settings, change.subject
+    if not change.value and settings.spaces.space_of(channel):
         raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IS_PRIVATE)
+    if not change.value and is_private(settings, channel) and not may_open_channels(settings, actor):
+        raise Refusal(Code.FORBIDDEN, "user", Reason.GUEST_OPENS_CHANNEL)
     _check_new_kind(board, actor, change)
+    # A mistyped name would otherwise remove the guest who was meant to stay.
+    if not all(settings.roles.role_in(channel, user) for user in change.kept_guests):
+        raise Refusal(Code.INVALID_FIELD, "manter_visitantes", Reason.KEPT_GUEST_OUTSIDE)
 
 
-def _approve_private(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
-    if change.value and not previous:
-        approve_if_teacher(board.settings, actor, change.subject)
+def guests_to_drop(settings: BoardSettings, actor: Actor, change: SettingChange) -> list[str]:
+    """Return the guests who lose a public channel when it becomes private. A guest who closes it stays."""
+    kept = {settings.bots.account_of(actor.user), *change.kept_guests}
+    return [user for user in guests_in(settings, change.subject) if user not in kept]
 
 
-on_change(PRIVATE, ChangeRule(check=_check_privacy, effect=_approve_private))
+def _finish_closing(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
+    if not change.value or previous:
+        return
+    settings, channel = board.settings, change.subject
+    approve_if_teacher(settings, actor, channel)
+    if actor.revision >= Gate.PRIVATE_DROPS_GUESTS:
+        # A guest's role only stood in for the access that every member had, and that the members now lose.
+        dropped = guests_to_drop(settings, actor, change)
+        for guest in dropped:
+            assign_role(board, actor, channel, guest, None)
+        audit_side_effects(settings, actor, ((ROLE, channel, guest, None) for guest in dropped))
+
+
+on_change(PRIVATE, ChangeRule(check=_check_privacy, effect=_finish_closing))
 
 
 def _check_archiving(board: BoardState, actor: Actor, change: SettingChange) -> None:

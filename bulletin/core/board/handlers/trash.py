@@ -7,6 +7,7 @@ stay taken, their attachments count towards quotas, and erasure and personal exp
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.guests import may_open_channels
 from bulletin.core.board.access.permissions import has_admin_rights, role_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -119,6 +120,8 @@ def _restore(board: BoardState, actor: Actor, command: Command, _payload: None) 
         raise Refusal(Code.FORBIDDEN, "canal", Reason.BEING_DELETED)
     check_may_leave_trash(settings, actor, [name])
     _check_space_not_trashed(settings, name)
+    if not (trashed.was_private or may_open_channels(settings, actor)):
+        raise Refusal(Code.FORBIDDEN, "user", Reason.GUEST_OPENS_CHANNEL)
     if not trashed.was_archived and (space == name or not settings.spaces.is_archived(space)):
         check_room_to_unarchive(board, actor, name, "canal")
     settings.set(TRASHED, name, "", None)

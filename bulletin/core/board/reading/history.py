@@ -113,6 +113,14 @@ class PostCounts(HistoryPage):
 
 
 @value
+class ExpiryCounts(HistoryPage):
+    """The result of `ExpiringPosts`. The ``total`` includes those that are ``expiring``."""
+
+    total: int = 0
+    expiring: int = 0
+
+
+@value
 class UnreadPosts:
     """The unread posts of one conversation.
 

@@ -128,6 +128,23 @@ class ReceivedSince:
 
 
 @value
+class ExpiringPosts:
+    """Counts a channel's undeleted posts, and those of them that some retention limits would remove.
+
+    :param kept_posts: the limit in posts, or 0 for none.
+    :param kept_since: posts that were received before this time expire.
+    :param purged: the ``seq`` of the last post that is gone already.
+    :param skipped: the ranges that were deleted in bulk.
+    """
+
+    stream: int
+    kept_posts: int
+    kept_since: float = attrs.field(eq=False)
+    purged: int = attrs.field(eq=False)
+    skipped: Ranges = attrs.field(eq=False)
+
+
+@value
 class ByAuthors:
     """Selects some users' undeleted posts among a limited number of rows after the key ``after``."""
 
@@ -289,6 +306,7 @@ Selection = (
     | Unanswered
     | HomeSections
     | ReceivedSince
+    | ExpiringPosts
     | ByAuthors
     | PartnersOf
     | ClassList

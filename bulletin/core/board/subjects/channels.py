@@ -51,6 +51,10 @@ class Channels:
         """
         return channel in self._deleted
 
+    def exists(self, name: str) -> bool:
+        """Return whether a name is a channel's. One in the trash counts, and a deleted one doesn't."""
+        return name in self._public_channels or name in self._store.by_subject(PRIVATE)
+
     def is_for_announcements(self, channel: str) -> bool:
         return any(channel in self._store.by_subject(setting) for setting in ANNOUNCING)
 

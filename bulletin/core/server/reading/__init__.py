@@ -20,5 +20,6 @@ The resolvers, by subject::
     report_queries, import_queries       reports of posts; imports
     bot_queries, grant_queries           bots; a user's bots, webhooks and links
     webhook_queries, removal_queries     webhooks; the effects of removing somebody
+    consequence_queries                  the effects of changing a channel's privacy or retention
     sso_queries                          single sign-on
 """

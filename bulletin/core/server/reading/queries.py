@@ -46,6 +46,7 @@ from bulletin.core.board.settings import (
     ARCHIVED,
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
+    BLOCKED,
     DECLARED,
     FILE,
     FOLLOWING,
@@ -431,7 +432,9 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
     if request.user == user or not settings.users.has_password(user):
         shown |= declared_settings(board, Reader.SELF, subjects)
         shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
-        shown["autores_bloqueados"] = blocked = sorted(blocked_authors(settings, user))
+        # A guest can block any name that they guess, and must not learn of that person's bots and webhooks.
+        blocked = set(Sight(settings, request.user).among(blocked_authors(settings, user)))
+        shown["autores_bloqueados"] = sorted(blocked.union(settings.get_all(BLOCKED, user)))
         shown["ganchos_bloqueados"] = sorted(map(list, blocked_webhooks(settings, user, blocked)))
         shown["em_sossego"] = is_quiet(settings, user, request.time)
         shown[PUSH] = bool(settings.get_all(PUSH, user))

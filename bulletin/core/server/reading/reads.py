@@ -62,6 +62,7 @@ from bulletin.core.operations.threads import ListThreads, ListUnanswered
 from bulletin.core.server.reading import (
     bot_queries,  # noqa: F401 - they declare resolvers
     channel_queries,  # noqa: F401 - they declare resolvers
+    consequence_queries,  # noqa: F401 - they declare resolvers
     contact_queries,  # noqa: F401 - they declare resolvers
     directory_queries,  # noqa: F401 - they declare resolvers
     grant_queries,  # noqa: F401 - they declare resolvers

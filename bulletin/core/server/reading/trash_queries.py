@@ -4,6 +4,7 @@ from heapq import nsmallest
 from itertools import compress
 from math import ceil
 
+from bulletin.core.board.access.guests import may_open_channels
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.dates import DAY, remaining_grace
@@ -13,6 +14,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.operations.trash import TRASHED_PER_PAGE, ListTrash, TrashedItem, TrashList
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.reading.removal_queries import asker_of
 from bulletin.core.server.reading.staffing import lacks_teacher_once_restored
 from bulletin.core.server.request_steps import Request
 
@@ -46,6 +48,7 @@ def _describe(board: StateMachine, request: Request, name: str) -> TrashedItem:
     shows_title = request.user in roles or settings.spaces.space_of(name) or not trashed.was_private
     is_administrator = has_admin_rights(settings, request.user, request.auth_method)
     expires_at, grace = trashed.time + TRASH_SECONDS, remaining_grace(settings, request.time)
+    may_reopen = trashed.was_private or may_open_channels(settings, asker_of(board, request))
     return TrashedItem(
         name=name,
         title=settings.get_or_default(SPACE_TITLE if is_space else TITLE, name) if shows_title else "",
@@ -59,7 +62,7 @@ def _describe(board: StateMachine, request: Request, name: str) -> TrashedItem:
         trashed_at=trashed.time,
         expires_at=expires_at,
         postponed_days=ceil(grace / DAY) if grace and request.time + grace > expires_at else None,
-        may_restore=is_administrator or not trashed.by_administrator,
+        may_restore=is_administrator or (may_reopen and not trashed.by_administrator),
         deleting=settings.trash.is_deleting(name),
         last_post_at=max((head.received for head in compress(heads, counts)), default=None),
         keep_days=min(filter(None, (settings.get(KEEP_DAYS, each) for each in channels)), default=None),

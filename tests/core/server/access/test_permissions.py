@@ -307,6 +307,7 @@ TABLE = (
     ),
     Row("webhooks", {}, ADMINISTER, "legacy_webhook"),
     Row("preview_removal", {"members": ["owner"]}, ADMINISTER),
+    Row("preview_change", HERE | {"keep_posts": 1}, OWN),
     Row("login", {}, named(PEOPLE)),
     Row("present", {}, named(PEOPLE)),
     Row("channel", {"channel": "outra"}, named(PEOPLE - {"muted_everywhere"})),
@@ -637,8 +638,8 @@ class PermissionTests(AccountsTestCase):
                 ]
         self.assertEqual(wrong, [])
 
-    def check_guest(self, guest, state):
-        credentials, wrong = self.prepare(guest, state), []
+    def prepare_guest(self, guest, state):
+        credentials = self.prepare(guest, state)
         self.token("far_guest")
         for fields in (
             *STATES["invite"],
@@ -647,6 +648,34 @@ class PermissionTests(AccountsTestCase):
             {"setting": "sem_limite", "which": "far_guest", "value": True},
         ):
             self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
+        return credentials
+
+    def refusals_of_outside_guest(self, state):
+        self.setUp()
+        credentials, refusals = self.prepare_guest("outside_guest", state), []
+        others = (
+            *(Row(operation, HERE, {}) for operation in ("channel", "trash", "restore", "delete_trashed")),
+            *(Row(operation, {"space": CHANNEL}, {}) for operation in ("space_members", "links")),
+            Row("channel", {"channel": TITLE}, {}),
+            Row("set_roles", {"space": CHANNEL, "remove": ["outside_guest"]}, {}),
+            setting("papel", None, {}, which="outside_guest", **HERE),
+        )
+        # Authors may delete their own posts in a channel that they have lost, but not in the trash.
+        rows = (row for row in TABLE if CHANNEL in row.fields.values() and row.fields.get("seq") is not ...)
+        for row in (*rows, *others):
+            fields = {name: self.own(name) if value is ... else value for name, value in row.fields.items()}
+            answer = self.ask(row.operation, **credentials | fields)
+            refusals.append((row.operation, row.fields, *map(answer.get, ("erro", "motivo", "campo"))))
+        return refusals
+
+    def test_no_refusal_tells_a_guest_the_state_of_a_hidden_channel(self):
+        expected = self.refusals_of_outside_guest("public")
+        for state in "private_archived", "announcements", "trashed":
+            found = self.refusals_of_outside_guest(state)
+            self.assertEqual([pair for pair in zip(expected, found, strict=True) if pair[0] != pair[1]], [])
+
+    def check_guest(self, guest, state):
+        credentials, wrong = self.prepare_guest(guest, state), []
         is_outside = guest == "outside_guest" or state == "trashed"
         hidden = [*HIDDEN_FROM_GUESTS, *(HIDDEN_FROM_OUTSIDE_GUEST if is_outside else ())]
         hidden += (TEXT, TITLE, TOPIC, FILE_NAME) if is_outside else ()

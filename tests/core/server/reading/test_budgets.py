@@ -111,6 +111,7 @@ REQUESTS = (
     ("set_roles", CLASS | {"members": ["dora"]}),
     ("spaces", {}),
     ("space_members", CLASS),
+    ("preview_change", HERE | {"keep_days": 1, "keep_posts": 1}),
     ("check_move", CLASS | {"channel": "mural"}),
     ("create_link", CLASS | {"kind": "join", "key": "j" * 22}),
     ("join_space", {"key": "j" * 22}),

@@ -12,6 +12,7 @@ from bulletin.core.board.settings import (
     MAY_INVITE,
     MEMBER,
     POLICY,
+    PRIVATE,
     PURPOSE,
     ROLE,
     TEAM,
@@ -83,6 +84,7 @@ class GuestClient(SpaceClient):
                 *[SetSetting("", GUEST, "", user, rng.choice((True, True, True, None)))] * 2,
                 SetSetting("", GUEST_UNTIL, "", user, rng.choice((_PAST, _FUTURE, None))),
                 SetSetting("", ROLE, channel, user, rng.choice((MEMBER, None))),
+                SetSetting("", PRIVATE, PUBLIC[1], "", rng.choice((True, None, None))),
             )
         )
 

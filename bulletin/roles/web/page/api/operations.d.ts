@@ -76,6 +76,7 @@ interface Operations {
   pins: { fields: Requests.Pins; reply: Replies.PublishedPage; safe: true };
   poll: { fields: Requests.Poll; reply: Replies.Posted; safe: false };
   present: { fields: Requests.Present; reply: Replies.Noted; safe: false };
+  preview_change: { fields: Requests.PreviewChange; reply: Replies.Consequences; safe: true };
   preview_contact: { fields: Requests.PreviewContact; reply: Replies.ContactPreview; safe: true };
   preview_removal: { fields: Requests.PreviewRemoval; reply: Replies.RemovalPreview; safe: true };
   publish: { fields: Requests.Publish; reply: Replies.Posted; safe: false };
@@ -585,6 +586,13 @@ declare namespace Requests {
     & May<'id', string>;
   type Present =
     & May<'user', string>;
+  type PreviewChange =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & May<'user', string>
+    & Must<'canal' | 'channel', string>
+    & May<'privado' | 'private', boolean>
+    & May<'guardar_dias' | 'keep_days', number>
+    & May<'guardar_posts' | 'keep_posts', number>;
   type PreviewContact =
     & May<'leitura', 'linearizavel' | 'local'>
     & Must<'contato' | 'contact', SettingValues['contato']>
@@ -753,6 +761,7 @@ declare namespace Requests {
     & May<'so_maior' | 'only_higher', boolean>
     & May<'geracao' | 'generation', number>
     & May<'espaco_inteiro' | 'whole_space', boolean>
+    & May<'manter_visitantes' | 'keep_guests', string[]>
     & May<'id', string>;
   type SetEmail =
     & May<'user', string>
@@ -1119,6 +1128,14 @@ declare namespace Replies {
     left_out?: ClassListEntry[];
     groups?: ClassListGroup[];
     name_columns?: ClassListColumn[];
+  }
+  interface Consequences {
+    publishes: boolean;
+    deletes: boolean;
+    published_posts?: number;
+    deleted_posts?: number;
+    dropped_guests: string[];
+    exposed_to_guests: string[];
   }
   interface ContactChecked {
     allowed: boolean;
@@ -2331,6 +2348,8 @@ type ErrorReason =
   | 'nao_e_visitante'
   | 'fim_no_passado'
   | 'visitante_canal_privado'
+  | 'visitante_abre_canal'
+  | 'visitante_fora_do_canal'
   | 'regra_sem_escolha'
   | 'dispensa_aprovacao'
   | 'proprio_nome'
