@@ -36,7 +36,7 @@ async def users(client: CommandRunner, *, local: bool) -> None:
 
 @command("channels", "", options=(LOCAL,), lists_channels=True)
 async def channels(client: CommandRunner, *, local: bool) -> None:
-    # Scripts read each line as a channel's name, and get others' private channels too.
+    # Scripts read each line as a channel's name, and get every name that the board lists for the user.
     is_terminal = client.show.console.out.isatty()
     names = await client.board.channels(local=local, mine=is_terminal and not client.show.json)
     groups, spaces = await client.board.groups(local=local), client.show.spaces

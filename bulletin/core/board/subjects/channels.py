@@ -30,7 +30,7 @@ class Channels:
         self._store, self._spaces, self._roles, self._lookalikes = store, spaces, roles, lookalikes
         self._guests: Final = guests
         self._deleted: Final = store.by_subject(REMOVED)
-        self._public_channels: Final[set[str]] = set()
+        self.public: Final[set[str]] = set()
         self.ownerless: Final[set[str]] = set()
         """The private channels without an owner, except group conversations. A space counts once."""
         self._titles: Final[dict[str, str]] = {}
@@ -53,7 +53,7 @@ class Channels:
 
     def exists(self, name: str) -> bool:
         """Return whether a name is a channel's. One in the trash counts, and a deleted one doesn't."""
-        return name in self._public_channels or name in self._store.by_subject(PRIVATE)
+        return name in self.public or name in self._store.by_subject(PRIVATE)
 
     def is_for_announcements(self, channel: str) -> bool:
         return any(channel in self._store.by_subject(setting) for setting in ANNOUNCING)
@@ -67,7 +67,7 @@ class Channels:
 
     def readable_by(self, user: str) -> frozenset[str]:
         """Return the names of the public channels, unless the user is a guest, and of those with a role."""
-        public = () if user in self._guests.names else self._public_channels
+        public = () if user in self._guests.names else self.public
         return frozenset((*public, *self._roles.channels_of(user)))
 
     def by_title(self, title: str) -> str | None:
@@ -80,7 +80,7 @@ class Channels:
         owned = {name for user in ended for name in roles.rosters[user] if roles.role_in(name, user) == OWNER}
         return self.ownerless.union(
             name
-            for name in owned - self._public_channels
+            for name in owned - self.public
             if all(
                 guests.has_ended(user, time) for user, role in roles.roles_in(name).items() if role == OWNER
             )
@@ -88,12 +88,12 @@ class Channels:
 
     def classify(self, channel: str, *_change: object) -> None:
         """Update the sets of public and ownerless channels. A new channel may have no setting that would."""
-        self._public_channels.discard(channel)
+        self.public.discard(channel)
         self.ownerless.discard(channel)
         if self.is_deleted(channel) or self._store.get(GROUP, channel):
             return
         if channel not in self._store.by_subject(PRIVATE):
-            self._public_channels.add(channel)
+            self.public.add(channel)
         elif (
             self._spaces.roster_of(channel) == channel
             and OWNER not in self._roles.stored_roles_in(channel).values()

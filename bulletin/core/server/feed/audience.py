@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable, Sequence, Set as AbstractSet
 from functools import cached_property
-from itertools import chain, compress, count
+from itertools import chain, compress, count, filterfalse
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_free_name, is_private, is_read_restricted
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.settings import INVITE_ONLY
+from bulletin.core.board.settings import ADMINISTRATOR, INVITE_ONLY
 from bulletin.core.board.state import BoardState
 from bulletin.core.operations.feed import NAME_PREFIX
 
@@ -89,8 +89,19 @@ class Listeners:
         """The listeners who aren't guests. Events about the whole board are only for them."""
         return self.of_users(self._members) if self.guests else None
 
-    def all_members_but(self, positions: Iterable[int]) -> tuple[int, ...]:
-        return tuple(sorted(set(range(len(self.users))).difference(positions, self.of_guests)))
+    @cached_property
+    def of_those_who_list_all(self) -> Audience:
+        """The listeners who may know the name of a private channel without being in it."""
+        if self._settings.policy == INVITE_ONLY:
+            return self.of_users(self._settings.get_all(ADMINISTRATOR))
+        return None
+
+    def without(self, audience: Audience, excluded: Iterable[int] | None) -> tuple[int, ...]:
+        """Return the listeners who are in one audience, but not in another."""
+        if excluded is None:
+            return ()
+        positions = range(len(self.users)) if audience is None else audience
+        return tuple(filterfalse(set(excluded).__contains__, positions))
 
     def readers_of(self, channel: str) -> AbstractSet[str]:
         """Return the names of the listeners who may read a channel."""

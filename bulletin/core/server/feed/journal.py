@@ -84,6 +84,7 @@ class Kind(IntEnum):  # A plain Enum computes its hash in Python.
     CHANNEL = auto()  # the channel, whose settings changed
     CREATED = auto()  # the channel, whose name is new
     LISTING = auto()  # the channel, which was deleted or created again, or became private or public
+    WITHDRAWN = auto()  # the channel, which was public until it became private, or was trashed or deleted
     JOINED = auto()  # the user, who was registered
     PERSON = auto()  # the user, as everybody sees them
     ENROLLED = auto()  # the user, who got a role and so may have come into a guest's sight
@@ -118,6 +119,8 @@ class Journal:
         self._settings: Final = settings
         self.public_authors: Final[set[str]] = set()
         """The users who have posted in a public channel since this journal began."""
+        self._public_channels: Final = set(settings.channels.public)
+        """A command's rows don't say whether a channel was public before it, so this copy does."""
         self.board_id: Final = board_id
         self.horizon = applied
         """Changes up to this index may be unknown."""
@@ -182,6 +185,17 @@ class Journal:
         for setting, subject in changed:
             for change in self._wider_changes(setting, subject):
                 self._put(change, index)
+        reclassified = [subject for setting, subject in changed if setting in (PRIVATE, REMOVED)]
+        self._record_withdrawals(index, created + reclassified)
+
+    def _record_withdrawals(self, index: int, names: list[str]) -> None:
+        """Record which of these channels have stopped being public."""
+        for name in names:
+            if name in self._settings.channels.public:
+                self._public_channels.add(name)
+            elif name in self._public_channels:
+                self._public_channels.remove(name)
+                self._put(Change(Kind.WITHDRAWN, name), index)
 
     def _went_with_post(self, row: SettingRow, rows: Sequence[Row]) -> bool:
         """Return whether a setting belongs to one of the posts that these rows remove."""

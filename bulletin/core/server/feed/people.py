@@ -119,7 +119,7 @@ def people_events(
             else:
                 near = _neighbours(board, name, listeners)
                 yield tuple(sorted(near)), described([name])
-                yield listeners.all_members_but(near), named([name])
+                yield listeners.without(listeners.of_members, near), named([name])
     elif changed:
         yield listeners.of_members, described(changed)
     yield from (

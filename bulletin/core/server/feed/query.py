@@ -375,10 +375,18 @@ def _events(
     yield from _creation_events(
         board, [name for name in names(Kind.CREATED) if name not in listed], listeners
     )
+    withdrawn = set(names(Kind.WITHDRAWN))
     for channel in names(Kind.CHANNEL, Kind.CREATED, Kind.LISTING):
-        yield from _channel_events(
-            board, channel, listeners, is_listed=channel in listed, is_brief=query.caches_people
-        )
+        aware = listeners.of_members if channel in withdrawn else listeners.of_those_who_list_all
+        if not board.has_channel(channel) or channel in board.settings.trash.hidden:
+            yield from _deletion_events(board, channel, listeners, aware)
+            continue
+        if channel in listed and _is_private_channel(board, channel):
+            yield (
+                listeners.without(aware, listeners.of_channel(channel)),
+                {"event": "channel", "channel": channel},
+            )
+        yield from _channel_events(board, channel, listeners, is_brief=query.caches_people)
     reviewers = Reviewers(board.settings, time)
     notified = [
         sorted(reviewers.of(one.name, Accused.decode(one.detail)))
@@ -497,33 +505,39 @@ def _thread_events(
             )
 
 
+def _is_private_channel(board: StateMachine, name: str) -> bool:
+    return is_private(board.settings, name) and not board.settings.groups.is_group(name)
+
+
 def _creation_events(
     board: StateMachine, channels: list[str], listeners: Listeners
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield one event for all new private channels, which a gateway need not pass to their outsiders."""
-    settings = board.settings
-    if private := [
-        name for name in channels if is_private(settings, name) and not settings.groups.is_group(name)
-    ]:
-        yield listeners.of_members, {"event": "created", "channels": private}
+    if private := [name for name in channels if _is_private_channel(board, name)]:
+        yield listeners.of_those_who_list_all, {"event": "created", "channels": private}
+
+
+def _deletion_events(
+    board: StateMachine, channel: str, listeners: Listeners, aware: Audience
+) -> Iterator[tuple[Audience, Event]]:
+    """Announce a trashed or deleted channel to its members, and to those who are ``aware`` of its name.
+
+    A permanent deletion removes the roles. Their holders then get only an ``account`` event, as the last
+    member of a group conversation does.
+    """
+    if not board.settings.groups.is_group(channel):
+        event = {"event": "channel", "channel": channel, "deleted": True}
+        yield aware, event
+        yield (
+            listeners.without(listeners.of_users(board.settings.roles.stored_roles_in(channel)), aware),
+            event,
+        )
 
 
 def _channel_events(
-    board: StateMachine, channel: str, listeners: Listeners, *, is_listed: bool, is_brief: bool
+    board: StateMachine, channel: str, listeners: Listeners, *, is_brief: bool
 ) -> Iterator[tuple[Audience, Event]]:
-    """Yield a channel's settings for its readers, and what everybody may know of it if that has changed."""
-    if not board.has_channel(channel) or channel in board.settings.trash.hidden:
-        if not board.settings.groups.is_group(channel):  # Its last member gets an `account` event.
-            # A guest gets an `account` event too, and only that once the roles are gone.
-            guests = listeners.of_users(
-                listeners.guests & board.settings.roles.stored_roles_in(channel).keys()
-            )
-            for audience in listeners.of_members, guests:
-                yield audience, {"event": "channel", "channel": channel, "deleted": True}
-        return
-    readers = listeners.of_channel(channel)
-    if is_listed and is_private(board.settings, channel) and not board.settings.groups.is_group(channel):
-        yield listeners.all_members_but(readers or ()), {"event": "channel", "channel": channel}
+    """Yield a channel's settings for its readers."""
     heads: Event = {"seq": board.last_seq(channel), "apagado_ate": board.settings.posts.purged_seq(channel)}
     if deleted := board.settings.posts.bulk_deleted(channel):
         heads["em_massa"] = [seq for pair in deleted for seq in pair]

@@ -14,7 +14,7 @@ POST_CHANGES_MAX: Final = 1000
 _OF_USERS: Final = Kind.READ, Kind.THREAD, Kind.ACCOUNT
 _OF_POSTS: Final = Kind.REACTION, Kind.VOTE, Kind.EDIT, Kind.MESSAGE
 _OF_PEOPLE: Final = Kind.JOINED, Kind.PERSON, Kind.ENROLLED, Kind.ADMINISTRATOR
-_OF_STREAMS: Final = *_OF_POSTS, Kind.CHANNEL, Kind.CREATED, Kind.LISTING
+_OF_STREAMS: Final = *_OF_POSTS, Kind.CHANNEL, Kind.CREATED, Kind.LISTING, Kind.WITHDRAWN
 
 
 def is_unpublished(change: Change, strangers: Strangers) -> bool:

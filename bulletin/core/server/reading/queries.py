@@ -245,10 +245,18 @@ def _list_users(board: StateMachine, request: Request, query: ListUsers) -> User
     return UserNames(names, more, accounts, administrators)
 
 
+def _lists_all_channels(board: StateMachine, request: Request) -> bool:
+    """Return whether a user's lists name the private channels that they can't read."""
+    settings = board.settings
+    return settings.policy != INVITE_ONLY or has_admin_rights(settings, request.user, request.auth_method)
+
+
 @resolves(ListChannels, Askers.MEMBERS_AND_GUESTS)
 def _list_channels(board: StateMachine, request: Request, query: ListChannels) -> ChannelNames:
     settings = board.settings
-    if is_guest := request.user in settings.guests.names:
+    is_guest = request.user in settings.guests.names
+    # A member may look up one name, since creating a channel of that name would reveal it too.
+    if is_guest or not (query.which or _lists_all_channels(board, request)):
         query = attrs.evolve(query, mine=True)
     names, more = _channel_names(board, request, query)
     streams, allowed = board.streams.by_name, partial(_may_read, board, request, StreamKind.CHANNEL)
@@ -415,7 +423,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
         and settings.users.is_administrator(user),
         "privados": readable_with(PRIVATE)
-        if query.mine or is_guest
+        if query.mine or not _lists_all_channels(board, request)
         else _all_private_channels(board, request.user),
         "grupos": _members_of_groups(board, request.user),
     }

@@ -51,10 +51,10 @@ export async function showMissing(name, board, created) {
     button.hidden = true;
     return;
   }
-  let isClosed = board.secret.has(channel);
+  let isClosed = false;
   /** @type {'privateChannel' | 'inTrash'} */
   let closed = 'privateChannel';
-  if (channel && !isGroup && !isClosed) {
+  if (channel && !isGroup) { // the feed doesn't say what becomes of other people's private channels
     const found = await insist(() => read('channels', { which: channel }), () => call === calls)
       .catch(ignoreRefusal);
     if (call !== calls) return;
