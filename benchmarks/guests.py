@@ -27,6 +27,7 @@ from bulletin.core.operations.basics import History, ListChannels
 from bulletin.core.operations.directory import FindPeople
 from bulletin.core.operations.feed import Changes, ListChanges
 from bulletin.core.operations.people import ListPeople
+from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.auth.tokens import authenticate
 from bulletin.core.server.feed.journal import Journal
@@ -34,7 +35,7 @@ from bulletin.core.server.feed.query import list_changes
 from bulletin.core.server.reading.reads import resolve
 from bulletin.core.server.request_steps import Request
 
-CHANNELS, CLASS_SIZE, NOW = 30, 100, 1000.0
+CHANNELS, CLASS_SIZE, COURSE_SIZE, NOW = 30, 100, 40, 1000.0
 LEVEL = ReadLevel.LOCAL
 
 
@@ -43,7 +44,10 @@ def token_of(user: str) -> str:
 
 
 class LargeBoard:
-    """Every tenth person has roles: half of them in a public channel, and the others in a private class."""
+    """An invite-only board, with a private course for every ten people.
+
+    Every tenth person may be a guest: half of them in a public channel, and the others in a private class.
+    """
 
     def __init__(self, people: int, *, has_guests: bool) -> None:
         self.board = board = StateMachine.empty(2 * people, people)
@@ -61,8 +65,17 @@ class LargeBoard:
             board.create_stream(StreamKind.CHANNEL, f"class{number // CLASS_SIZE}", 0)
             self._set("privado", f"class{number // CLASS_SIZE}", "", True)
             self._set("papel", f"class{number // CLASS_SIZE}", user, "membro")
+        step = max(1, people // COURSE_SIZE)
+        for course in range(people // 10):
+            name = f"course{course}"
+            board.create_stream(StreamKind.CHANNEL, name, 0)
+            self._set("privado", name, "", True)
+            for number, user in enumerate(self.users[course % step :: step]):
+                self._set("papel", name, user, "membro" if number else "dono")
         for user in (*self.visitors, *self.students) if has_guests else ():
             self._set("visitante", user, "", True)
+        board.create_stream(StreamKind.CHANNEL, "own", 0)
+        self._set("papel", "own", self.users[1], "dono")
         board.rows.clear()
         board.settings.added_or_removed.clear()
         self.journal = Journal(board.streams, "board", 0, 0, board.settings)
@@ -134,6 +147,8 @@ def run(large: LargeBoard, listeners: int, rounds: int) -> dict[str, str]:
             PUBLISH.draft(f"public{n}", None, "hello") for n in range(CHANNELS)
         ],
         "a new display name": [draft_change("apelido", member, "", "Somebody")],
+        "a channel becomes private": [draft_change("privado", "own", "", True)],
+        "a private channel is deleted": [draft_change("removido", "course1", "", True)],
     }
     for name, drafts in polls.items():
         query = ListChanges(LEVEL, "", f"board:{large.index}", tokens, caches_people=True, attention=True)
@@ -145,6 +160,8 @@ def run(large: LargeBoard, listeners: int, rounds: int) -> dict[str, str]:
         "neighbours": FindPeople(LEVEL, near=True, limit=300),
         "a page of people": ListPeople(LEVEL),
         "channels": ListChannels(LEVEL, mine=True),
+        "all channels": ListChannels(LEVEL),
+        "settings": ShowSettings(LEVEL, "", "", mine=True),
     }
     for who, user in ("member", member), ("visitor", large.visitors[0]), ("student", large.students[0]):
         for name, each in queries.items():
