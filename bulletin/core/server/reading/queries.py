@@ -256,7 +256,7 @@ def _list_channels(board: StateMachine, request: Request, query: ListChannels) -
     settings = board.settings
     is_guest = request.user in settings.guests.names
     # A member may look up one name, since creating a channel of that name would reveal it too.
-    if is_guest or not (query.which or _lists_all_channels(board, request)):
+    if not query.mine and (is_guest or not (query.which or _lists_all_channels(board, request))):
         query = attrs.evolve(query, mine=True)
     names, more = _channel_names(board, request, query)
     streams, allowed = board.streams.by_name, partial(_may_read, board, request, StreamKind.CHANNEL)
