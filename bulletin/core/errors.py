@@ -369,6 +369,10 @@ class Reason(Enum):
             "add --discard-evidence."
         ),
     )
+    WEBHOOK_OF_ANOTHER = (
+        "gancho_alheio",
+        N_("Somebody else created this webhook. Ask its creator or an administrator to revoke it."),
+    )
     TEACHERS_DISMISS = (
         "so_docentes_descartam",
         N_("On this board, only teachers dismiss a report. Leave it open for a teacher."),

@@ -174,3 +174,7 @@ class Gate:
     """A guest can't make a channel public or restore a public one, and can leave only their own channels."""
     PRIVATE_DROPS_GUESTS: Final = 16
     """A public channel that becomes private loses its guests, except those whom the command names."""
+    OPEN_REPORTS_PREVENT_ERASURE: Final = 16
+    """An open report prevents an erasure even if the board has no period for keeping reports."""
+    WEBHOOKS_PROTECTED: Final = 16
+    """On an invite-only board, a member can't revoke another's webhook in a channel without an owner."""

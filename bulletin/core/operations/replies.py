@@ -344,7 +344,10 @@ class Webhook:
 
 @value
 class WebhookList(Reply):
-    """A list of webhooks, oldest first. ``more`` says whether the list was truncated."""
+    """A list of webhooks, oldest first. ``more`` says whether the list was truncated.
+
+    :param protected: the ids of those that the asker may not revoke, because somebody else created them.
+    """
 
     webhooks: Annotated[
         tuple[Webhook, ...],
@@ -355,6 +358,7 @@ class WebhookList(Reply):
         ),
     ]
     more: Annotated[bool, MORE] = False
+    protected: Annotated[tuple[str, ...], Field("protected", list_of(_text), ())] = ()
 
 
 Result = Reply | HistoryPage

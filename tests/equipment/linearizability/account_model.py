@@ -453,6 +453,14 @@ class Accounts:
         change, channel = WebhookChange.unpack(command.payload), command.target
         if not self.can_manage_webhooks(requester, channel):
             return Code.FORBIDDEN
+        if (
+            command.revision >= Gate.WEBHOOKS_PROTECTED
+            and self.get("politica") == "convite"
+            and ("gancho", channel, change.id) in self.values
+            and self._webhook_creators[channel, change.id] != requester.user
+            and self._rank(requester, channel) < OWNER
+        ):
+            return Code.FORBIDDEN
         if change.name:
             refused = self.write_refusal(requester, attrs.evolve(command, kind=CommandKind.PUBLISH))
             refused = refused or (Code.NAME_IN_USE if self.is_protected(change.name) else None)

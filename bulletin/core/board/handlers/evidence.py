@@ -14,6 +14,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.dates import DAY
 from bulletin.core.board.handlers.uploads import release_held_files
 from bulletin.core.board.setting_values import StoredEvidence
@@ -113,8 +114,8 @@ def permit_erasure(settings: BoardSettings, actor: Actor, names: AbstractSet[str
     """Refuse an erasure that would destroy evidence or, if the operator ``discards`` it, audit that."""
     index = settings.reports
     involved = [(each.stored.author, *each.accused.names) for each in index.kept.by_id.values()]
-    if settings.get(EVIDENCE_DAYS) is not None:
-        # An open report may yet be kept, and the operator can't see those in the moderators' queues.
+    if actor.revision >= Gate.OPEN_REPORTS_PREVENT_ERASURE or settings.get(EVIDENCE_DAYS) is not None:
+        # Perhaps nobody has read an open report yet, and the operator can't see those in moderators' queues.
         involved += [
             (each.stored.reporter, each.stored.author, *each.accused.names) for each in index.by_id.values()
         ]

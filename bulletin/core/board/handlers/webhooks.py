@@ -18,7 +18,15 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.setting_values import StoredWebhook, WebhookOrigin
-from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, RATE_EXEMPT, TOKEN, WEBHOOK, WEBHOOK_CREATOR
+from bulletin.core.board.settings import (
+    CHANNEL_SHARE,
+    INVITE_ONLY,
+    OWNER,
+    RATE_EXEMPT,
+    TOKEN,
+    WEBHOOK,
+    WEBHOOK_CREATOR,
+)
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -44,9 +52,28 @@ def _check_channel(board: BoardState, actor: Actor, command: Command, change: We
         CHANNEL.check(board, actor, command, change)
 
 
+def is_protected_from(settings: BoardSettings, actor: Actor, channel: str, id_: str) -> bool:
+    """Return whether somebody who may manage a channel's webhooks still may not revoke this one.
+
+    Every member manages the webhooks of a channel without an owner. On an invite-only board, they revoke only
+    those that they or their bots have created. Elsewhere a stranger may have created it, so anybody may.
+    """
+    webhook = settings.get(WEBHOOK, channel, id_)
+    return (
+        webhook is not None
+        and actor.revision >= Gate.WEBHOOKS_PROTECTED
+        and settings.policy == INVITE_ONLY
+        and role_of(settings, actor.user, actor.auth, channel) != OWNER
+        and webhook.creator not in settings.bots.with_bots(actor.user)
+    )
+
+
 def _change_webhook(board: BoardState, actor: Actor, command: Command, change: WebhookChange) -> None:
     """Create or revoke a channel's webhook. Without a channel, revoke a legacy webhook token."""
     settings, channel = board.settings, command.target
+    # This also applies to a creation, because one with the same key would replace the webhook.
+    if is_protected_from(settings, actor, channel, change.id):
+        raise Refusal(Code.FORBIDDEN, "gancho", Reason.WEBHOOK_OF_ANOTHER)
     if change.name:
         _create_webhook(settings, actor, channel, change)
     name = change.name or _revoke_webhook(settings, actor, channel, change.id)

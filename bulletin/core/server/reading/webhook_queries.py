@@ -2,10 +2,13 @@
 
 from typing import Final
 
+import attrs
+
 from bulletin.core.board.access.permissions import check_permission, may_manage_webhooks
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.handlers.posts import PUBLISH
+from bulletin.core.board.handlers.webhooks import is_protected_from
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import LEGACY_WEBHOOK_DEVICE, TOKEN, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
@@ -14,6 +17,7 @@ from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.replies import Noted, Webhook, WebhookList
 from bulletin.core.operations.webhooks import CheckWebhook, ListWebhooks
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.reading.removal_queries import asker_of
 from bulletin.core.server.request_steps import Request
 
 WEBHOOKS_LISTED_MAX: Final = 2000
@@ -27,7 +31,9 @@ def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
     if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
         raise forbidden(request)
-    return webhooks_in(settings, channel, query.author)
+    listed, asker = webhooks_in(settings, channel, query.author), asker_of(board, request)
+    protected = (each.id for each in listed.webhooks if is_protected_from(settings, asker, channel, each.id))
+    return attrs.evolve(listed, protected=tuple(protected))
 
 
 def webhooks_in(settings: BoardSettings, channel: str, author: str = "") -> WebhookList:

@@ -203,7 +203,7 @@ class AnonymousQuestionTests(QuestionsTestCase):
             [post["message"] for post in self.administer("user_posts", which="bia")["messages"]], ["de bia"]
         )
         self.done("report", **self.rui, **HERE, seq=1)
-        while self.administer("erase_user", which="bia").get("more"):
+        while self.administer("erase_user", which="bia", discard_evidence=True).get("more"):
             pass
         self.assertEqual([self.post_at(seq).get("deleted") for seq in (1, 2)], [True, None])
         self.assertEqual(list(self.cluster.leader.replica.board.settings.get_all(ASKER, "duvidas")), ["2"])

@@ -107,11 +107,21 @@ class KeptReportTests(ReportTestCase):
         self.erase("author", discard_evidence=True)
         self.assertEqual((self.kept(), self.has_file()), ([], False))
 
-    def test_open_report_prevents_an_erasure_only_while_a_period_is_set(self):
+    def test_open_report_prevents_an_erasure_with_or_without_a_period(self):
         self.by("author", "delete", **self.report())
-        for user in "author", "victim":
-            self.assertEqual(self.administer("erase_user", which=user)["motivo"], "tem_provas")
+        for days in 2, None:
+            self.by("head", "set", setting="provas_dias", value=days)
+            for user in "author", "victim":
+                self.assertEqual(self.administer("erase_user", which=user)["motivo"], "tem_provas")
         self.erase("friend")
+        self.assertEqual(len(self.listed("teacher")), 1)
+        self.erase("author", discard_evidence=True)
+        self.assertEqual(self.listed("teacher"), [])
+
+    def test_at_level_26_an_open_report_prevents_an_erasure_only_while_a_period_is_set(self):
+        self.patch(self.cluster.leader.replica.board, "level", 26)
+        self.report()
+        self.assertEqual(self.administer("erase_user", which="author")["motivo"], "tem_provas")
         self.by("head", "set", setting="provas_dias", value=None)
         self.erase("author")
         self.assertEqual(self.listed("teacher"), [])

@@ -84,7 +84,7 @@ class ReportTests(ReportTestCase):
         told = {user for user in self.login if self.by(user, "changes", cursor=cursor)["deliveries"]}
         self.assertEqual([self.reviewers(), told], [{"friend"}] * 2)
         self.assertEqual(self.listed("friend")[0]["accused"], "ci")
-        while self.administer("erase_user", which="teacher").get("more"):
+        while self.administer("erase_user", which="teacher", discard_evidence=True).get("more"):
             pass
         self.assertEqual(self.listed("friend"), [])
 
@@ -306,7 +306,7 @@ class ReportTests(ReportTestCase):
 
     def check_erasure(self, user):
         self.by("author", "delete", **self.report(file=PHOTO))
-        while self.administer("erase_user", which=user).get("more"):
+        while self.administer("erase_user", which=user, discard_evidence=True).get("more"):
             pass
         self.assertEqual((self.listed("tutor"), self.has_file()), ([], False))
 

@@ -89,12 +89,16 @@ export class Webhooks {
 
   async #load() {
     const channel = this.#channel;
-    const { webhooks } = await read('webhooks', { channel });
-    if (channel === this.#channel) this.#list.replaceChildren(...webhooks.map((webhook) => this.#row(webhook)));
+    const { webhooks, protected: protectedIds = [] } = await read('webhooks', { channel });
+    if (channel !== this.#channel) return;
+    this.#list.replaceChildren(...webhooks.map((webhook) => this.#row(webhook, !protectedIds.includes(webhook.id))));
   }
 
-  /** @param {Replies.Webhook} webhook */
-  #row({ id, name, creator, created }) {
+  /**
+   * @param {Replies.Webhook} webhook
+   * @param {boolean} mayRevoke
+   */
+  #row({ id, name, creator, created }, mayRevoke) {
     const channel = this.#channel;
     const revoke = async () => {
       await writeOnce('revoke_webhook', { user: this.board.user, channel, webhook: id });
@@ -111,6 +115,7 @@ export class Webhooks {
         send: revoke,
       });
     const detail = say(creator ? 'createdBy' : 'created', { name: displayName(creator), time: day.format(created * 1000) });
+    if (!mayRevoke) return row(name, detail);
     return row(name, detail, element('button', { type: 'button', className: 'plain danger',
       'aria-label': say('revokeWhich', { name }), onclick }, say('revoke')));
   }
