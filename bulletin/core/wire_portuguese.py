@@ -70,6 +70,7 @@ WIRE_PORTUGUESE: Final = {
     "Private messages can't be restricted on a board that is open to people without a password. Require accounts, or let everybody write to everybody.": 'Não é possível restringir mensagens privadas em um mural aberto a quem não tem senha. Exija contas ou deixe todos escreverem para todos.',
     'Push notifications are switched off on this board. Its operator can switch them on by starting it without --no-push.': 'As notificações push estão desligadas neste mural. Quem o opera pode ligá-las, iniciando-o sem --no-push.',
     "Single sign-on is required. Log in on the board's page, whose Profile menu has a token for the terminal.": 'Aqui é preciso usar o login único, na página do mural. Lá, o menu Perfil dá um token para o terminal.',
+    'Somebody else created this webhook. Ask its creator or an administrator to revoke it.': 'Outra pessoa criou este webhook. Peça a ela ou a um administrador que o revogue.',
     'Staff, administrators and bots cannot ask anonymously. Post under your name.': 'Equipe, administradores e bots não podem perguntar anonimamente. Publique com seu nome.',
     'That is not the address of a web page. Type it without spaces, beginning with https://.': 'Isso não é o endereço de uma página. Digite-o sem espaços, começando com https://.',
     'That space or channel is in the trash. An owner or administrator can restore or delete it.': 'Este espaço ou canal está na lixeira. Um dono ou administrador pode restaurá-lo ou apagá-lo.',

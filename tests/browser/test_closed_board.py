@@ -97,10 +97,13 @@ class RemovalTests(ClosedBoardCase):
         head = self.head
         self.write("root", "create_link", kind="invite", key="i" * 22)
         self.write("root", "set", setting="convite", value="turma")
+        self.write("bia", "add_bot", name="deployer", key="bib_" + "d" * 32)
+        self.write("bia", "channel", channel="salaries", private=True)
         head.menu_entry("#open-people").click()
         click(head, "#people-list [data-key='bia'] button", "#remove-person")
         wait_for_text(head, "#removed-webhooks", "notas")
         wait_for_text(head, "#replaced-invitations", "7A")
+        head.expect_text("#question").to_match("(?s)deployer.*salaries")
         self.check_screen(head, "remove-from-board")
         click(head, CONFIRM)
         head.find("#new-invitations .share")

@@ -88,11 +88,14 @@ class GuestTests(SchoolCase):
         student.wait_for_posts([SECRET])
         student.expect(lambda: student.run(STORED)).to_contain(SECRET)
         head.expect_text("#membership").to_contain("guest")
-        self.write("root", "create_link", kind="invite", key=secrets.token_urlsafe())
+        old = self.write("root", "create_link", kind="invite", key=secrets.token_urlsafe())
         click(head, "#membership")
-        head.expect_text("#question .caution").to_contain("invitation")
+        head.find("#replaced-invitations :checked")
         self.check_screen(head, "make-guest")
         head.confirm()
+        head.expect_text("#new-invitations .share").to_contain("members")
+        (new,) = self.write("root", "links")["links"]
+        self.assertNotEqual(new["id"], old["link"])
         student.expect_text("#nothing").to_contain("guest")
         student.expect(lambda: SECRET in student.run(STORED) + student.driver.page_source).to_equal(False)
         student.expect_all("#nothing button:not([hidden]), #channels a").to_be_absent()
@@ -142,12 +145,25 @@ class GuestTests(SchoolCase):
         old = self.write("root", "create_link", kind="invite", key=key, guest=True, **terms)
         self.tokens["vera"] = None
         self.write("vera", "login", password=PASSWORD, invite=key)
+        kept = self.write(
+            "root",
+            "create_link",
+            kind="invite",
+            key=secrets.token_urlsafe(),
+            guest=True,
+            channels=["project-02"],
+        )
         self.manage("vera", "#remove-person")
-        head.find("#replace-invitations:checked")
+        head.expect_text("#replaced-invitations").to_contain("project-01")
+        self.check_screen(head, "remove-guest")
+        ticks = "[...document.querySelectorAll('#replaced-invitations label')]"
+        head.run(f"{ticks}.find((tick) => tick.textContent.includes('project-02')).click()")
         head.confirm()
         head.expect_text("#new-invitations .share").to_contain("project-01")
         self.check_screen(head, "new-guest-link")
-        (new,) = self.write("root", "links")["links"]
+        links = {link["id"]: link for link in self.write("root", "links")["links"]}
+        del links[kept["link"]]
+        (new,) = links.values()
         self.assertNotEqual(new["id"], old["link"])
         self.assertEqual(new["guests"], old["guests"])
 

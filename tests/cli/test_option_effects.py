@@ -111,7 +111,7 @@ limits [--board-files 5] [--rate off] [--exempt bia] [--unexempt bia]
 TESTED_ELSEWHERE = re.compile(
     r"(add-machine|backup|clocks|doctor|download|export|import|rescue|restore|storage|upgrade) .*"
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
-    r"|space sync --(adopt|remove-left)|users --(map|unless-in-use)|vote --remove"
+    r"|space sync --(adopt|remove-left)|users --(keep-invitations|map|unless-in-use)|vote --remove"
     r"|scheduled edit --.*"
     r"|(policy|purpose|remove-machine|sso (setup|optional)|webhook) --yes|webhook --invite"
 )

@@ -10,6 +10,7 @@ The commands::
     servers, machines, keys             the membership; adding and removing machines; encryption keys
     users, personal_data, links         accounts; their export and erasure; setup and invitation links
     departures, departure_preview       removes or erases the people of a file; shows who they are
+    removal_effects, open_invitations   what else a removal ends; replaces the invitations that they know
     contact, institution                who may write privately; the purpose, teachers and privacy notice
     policy, channel_policy, settings    who may join; who may create channels; name, URL and limits
     sso, mail                           single sign-on; e-mail

@@ -7,7 +7,6 @@ from typing import Final
 
 import attrs
 
-from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import (
     fetch_accounts,
@@ -19,7 +18,9 @@ from bulletin.cli.admin.control_client import (
 from bulletin.cli.admin.departure_preview import Preview
 from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.old_copies import say_old_copies
+from bulletin.cli.admin.open_invitations import Replacement, list_invitations
 from bulletin.cli.admin.personal_data import erase_accounts, fetch_posts
+from bulletin.cli.admin.removal_effects import name_bots_and_channels, preview_removal
 from bulletin.cli.last_teacher import warn_before_revocation
 from bulletin.cli.lists.files import read_list_file
 from bulletin.cli.lists.leavers import read_leavers
@@ -34,14 +35,11 @@ from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.operations.accounts import Account
 from bulletin.core.operations.erasure import EraseUser, ListUserPosts
-from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
 from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.settings import SetSetting
-from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_reader import find_server_directories
-from bulletin.system import SYSTEM
 
 _REMOVALS_PER_BATCH: Final = 50
 """A batch is applied in one turn of the server, and each removal also ends logins, roles and bots."""
@@ -97,71 +95,67 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
         await warn_before_revocation(admin.show, partial(send_request, admin), [name])
 
 
-async def _preview_removal(admin: Admin, names: Sequence[str], role: str = "") -> RemovalPreview:
-    reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names), role))
-    assert isinstance(reply, RemovalPreview)
-    return reply
+async def remove_user(
+    admin: Admin, name: str, *, is_removed: bool, keep_webhooks: bool, keep_invitations: bool
+) -> None:
+    """Remove one person, name what stops with them, and replace the invitations that they could use.
 
-
-async def _lost_webhooks(admin: Admin, names: Sequence[str]) -> list[Webhook]:
-    found: list[Webhook] = []
-    for start in range(0, len(names), ROLES_PER_REQUEST_MAX):
-        found += (await _preview_removal(admin, names[start : start + ROLES_PER_REQUEST_MAX])).webhooks
-    return list(dict.fromkeys(found))
-
-
-async def remove_user(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
-    """Remove one person. Name the webhooks that this revokes, and the invitations that it leaves usable."""
-    preview = await _preview_removal(admin, [name])
+    :param is_removed: whether they were removed earlier. The invitations of today are not theirs then.
+    """
+    await warn_of_lost_roles(admin, [name])
+    preview = await preview_removal(admin, [name])
+    name_bots_and_channels(admin, preview)
+    invitations = (
+        Replacement(admin) if is_removed else await Replacement.offer(admin, preview, keep=keep_invitations)
+    )
     await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
-    _warn_of_invitations(admin, preview)
+    await invitations.carry_out()
 
 
 async def dismiss_administrator(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
     """Revoke an administrator's rights. Name the webhooks that this revokes."""
-    preview = await _preview_removal(admin, [name], MEMBER)
+    preview = await preview_removal(admin, [name], MEMBER)
     await send_request(admin, SetSetting("", ADMINISTRATOR, "", name, None, keep_webhooks))
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
 
 
-async def make_guest(admin: Admin, name: str) -> None:
-    """Demote a member. Name the webhooks that this revokes, and the invitations that create members."""
-    preview = await _preview_removal(admin, [name])
+async def make_guest(admin: Admin, name: str, *, keep_invitations: bool) -> None:
+    """Demote a member. Name the webhooks that this revokes, and replace the invitations that create members."""
+    preview = await preview_removal(admin, [name])
+    for_members = tuple(each for each in preview.invitations if each.guests is None)
+    invitations = await Replacement.offer(
+        admin, attrs.evolve(preview, invitations=for_members), keep=keep_invitations
+    )
     await send_request(admin, SetSetting("", GUEST, "", name, True))
     report_revoked(admin.show, preview.webhooks)
-    for_members = tuple(each for each in preview.invitations if each.guests is None)
-    _warn_of_invitations(admin, attrs.evolve(preview, invitations=for_members))
+    await invitations.carry_out()
 
 
-def _warn_of_invitations(admin: Admin, preview: RemovalPreview) -> None:
-    if preview.has_code:
-        message = N_(
-            "They could still use the invitation code with another account. To replace it, run: {command}"
-        )
-        admin.show.notice(message, command=admin.command("policy", "invite"))
-    for id_ in (each.id for each in preview.invitations if not each.space):
-        message = N_("They could still use an invitation with another account. To revoke it, run: {command}")
-        admin.show.notice(message, command=admin.command("invite", "--revoke", id_))
-    for space in dict.fromkeys(each.space for each in preview.invitations if each.space):
-        message = N_("They could still use a link with another account. To replace the links, run: {command}")
-        replace = invocation.command(invocation.CLIENT, "space", "link", "--replace", SYSTEM.quote(space))
-        admin.show.notice(message, command=replace)
+def _affected(accounts: Iterable[Account], *, erases: bool) -> list[str]:
+    """Return the names of those who have not been erased, or removed, already."""
+    return [each.name for each in accounts if not (each.is_erased if erases else each.person.is_removed)]
 
 
-async def erase_user(admin: Admin, name: str, *, yes: bool, discards_evidence: bool) -> None:
+async def erase_user(
+    admin: Admin, name: str, *, yes: bool, discards_evidence: bool, keep_invitations: bool
+) -> None:
     await fetch_posts(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name))  # refuses an unknown name first
     await warn_of_lost_roles(admin, [name])
-    report_revoked(admin.show, await _lost_webhooks(admin, [name]), dry_run=True)
+    named = (each for each in (await fetch_accounts(admin)).accounts if each.name == name)
+    preview = await preview_removal(admin, _affected(named, erases=True))
+    report_revoked(admin.show, preview.webhooks, dry_run=True)
+    name_bots_and_channels(admin, preview)
     warning = N_(
         "This permanently deletes the account {name} with all its posts, sent messages, attachments, "
         "reactions, votes, bots and settings."
     )
     await admin.warn_and_confirm(warning, yes=yes, name=name)
-    count, skipped = await erase_accounts(admin, [name])
+    invitations = await Replacement.offer(admin, preview, keep=keep_invitations)
+    count, skipped = await erase_accounts(admin, [name], invitations.carry_out)
     if skipped:  # Without the option, the board refuses again, and its message says why.
         await send_request(admin, EraseUser("", name, discards_evidence=discards_evidence))
-        count, _ = await erase_accounts(admin, [name])
+        count, _ = await erase_accounts(admin, [name], invitations.carry_out)
     message = N_("Erased {name}. Deleted posts: {number}. Earlier backups still contain them.")
     admin.show.say(message, name=name, number=count)
     admin.show.record(user=name, erased=True, deleted=count)
@@ -184,6 +178,7 @@ async def remove_or_erase_listed(
     skipped_lines: Collection[int],
     erases: bool,
     keep_webhooks: bool,
+    keep_invitations: bool,
     unless_in_use: bool,
     yes: bool,
     dry_run: bool,
@@ -238,8 +233,7 @@ async def remove_or_erase_listed(
     # Staff are always doubtful. If a second question follows, the warning about their roles belongs there.
     if not doubtful or dry_run:
         await warn_of_lost_roles(admin, planned)
-    losing = list(planned) if erases or not keep_webhooks else []
-    report_revoked(show, await _lost_webhooks(admin, losing), dry_run=True)
+    await _say_effects(admin, planned, erases=erases, keep_webhooks=keep_webhooks, dry_run=dry_run)
     _say_spared(admin, spared)
     if doubtful:
         show.notice(_SECOND_QUESTION_FOLLOWS, number=len(doubtful), users=name_list(doubtful))
@@ -251,10 +245,22 @@ async def remove_or_erase_listed(
     if doubtful and not await _includes_in_use(admin, preview, planned, erases=erases):
         _say_spared(admin, doubtful)
         planned = _without(planned, doubtful)
+    effects = await preview_removal(admin, _affected(planned.values(), erases=erases))
+    invitations = await Replacement.offer(admin, effects, keep=keep_invitations)
     if erases:
-        await _erase_listed(admin, planned)
+        await _erase_listed(admin, planned, invitations)
     else:
-        await _remove_listed(admin, planned, keep_webhooks=keep_webhooks)
+        await _remove_listed(admin, planned, invitations, effects.webhooks, keep_webhooks=keep_webhooks)
+
+
+async def _say_effects(
+    admin: Admin, planned: Mapping[str, Account], *, erases: bool, keep_webhooks: bool, dry_run: bool
+) -> None:
+    effects = await preview_removal(admin, _affected(planned.values(), erases=erases))
+    report_revoked(admin.show, effects.webhooks if erases or not keep_webhooks else (), dry_run=True)
+    name_bots_and_channels(admin, effects)
+    if dry_run:  # Otherwise they are listed with their own question, once it is settled who leaves.
+        list_invitations(admin, effects)
 
 
 async def _includes_in_use(admin: Admin, preview: Preview, planned: Collection[str], *, erases: bool) -> bool:
@@ -283,9 +289,15 @@ def _say_spared(admin: Admin, names: Sequence[str]) -> None:
         admin.show.record(type="skipped", reason="in_use", users=names)
 
 
-async def _remove_listed(admin: Admin, chosen: Mapping[str, Account], *, keep_webhooks: bool) -> None:
-    show, remaining = admin.show, [name for name in chosen if not chosen[name].person.is_removed]
-    webhooks = [] if keep_webhooks else await _lost_webhooks(admin, remaining)
+async def _remove_listed(
+    admin: Admin,
+    chosen: Mapping[str, Account],
+    invitations: Replacement,
+    webhooks: Sequence[Webhook],
+    *,
+    keep_webhooks: bool,
+) -> None:
+    show, remaining = admin.show, _affected(chosen.values(), erases=False)
     with Progress(show.console) as progress:
         for start in range(0, len(remaining), _REMOVALS_PER_BATCH):
             progress.bar(show.translate(N_("Removing")), start, len(remaining), f"{start} / {len(remaining)}")
@@ -295,15 +307,17 @@ async def _remove_listed(admin: Admin, chosen: Mapping[str, Account], *, keep_we
                 if isinstance(result, Refusal):
                     why = describe_refusal(result, "", show.language)
                     raise UserError(N_("{name} was not removed: {why}"), name=name, why=why)
-    report_revoked(show, webhooks)
+                # Don't wait for the end: after an interruption, a second run can't see the first ones' spaces.
+                await invitations.carry_out()
+    report_revoked(show, () if keep_webhooks else webhooks)
     show.say(N_("People removed: {number}"), number=len(chosen))
     show.record(type="removed", users=list(chosen))
 
 
-async def _erase_listed(admin: Admin, chosen: Mapping[str, Account]) -> None:
+async def _erase_listed(admin: Admin, chosen: Mapping[str, Account], invitations: Replacement) -> None:
     show = admin.show
     count, skipped = await erase_accounts(
-        admin, list(chosen), {name for name in chosen if chosen[name].is_erased}
+        admin, list(chosen), invitations.carry_out, {name for name in chosen if chosen[name].is_erased}
     )
     if skipped:
         message = N_("Skipped, because an open or kept report involves them ({number}): {users}")

@@ -2,7 +2,7 @@
 
 import json
 from base64 import b64decode
-from collections.abc import AsyncIterator, Container, Iterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Container, Iterator, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Any
 
@@ -76,12 +76,16 @@ async def fetch_last_post_times(admin: Admin, names: Sequence[str]) -> dict[str,
 
 
 async def erase_accounts(
-    admin: Admin, names: Sequence[str], locked_out: Container[str] = ()
+    admin: Admin,
+    names: Sequence[str],
+    after_lockout: Callable[[], Awaitable[None]],
+    locked_out: Container[str] = (),
 ) -> tuple[int, list[str]]:
     """Erase users with their bots. Return the number of deleted posts, and the users whom a report spares.
 
     Their passwords go last, so an erased account that has one is unfinished.
 
+    :param after_lockout: called whenever a user has lost their access, which is the first step.
     :param locked_out: those whose erasure has begun earlier.
     """
 
@@ -99,6 +103,8 @@ async def erase_accounts(
                 await step(name)
             except EvidenceError:
                 skipped.append(name)
+            else:
+                await after_lockout()
         names = [name for name in names if name not in skipped]
         for scan in _scans_of(names):
             with Progress(admin.show.console) as progress:

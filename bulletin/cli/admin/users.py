@@ -13,6 +13,7 @@ from bulletin.cli.admin.control_client import (
     send_request,
 )
 from bulletin.cli.admin.links import issue_link
+from bulletin.cli.admin.open_invitations import KEEP_INVITATIONS
 from bulletin.cli.admin.personal_data import export_user
 from bulletin.cli.guests import format_end, guest_fields, parse_last_day, say_when_access_ends
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
@@ -110,6 +111,7 @@ _ACTIONS: Final = (
             "- removes the end date"
         ),
         ["[YYYY-MM-DD]"],
+        ["keep-invitations", "yes"],
     ),
     Action("member", N_("make a guest a member, who can read all public channels")),
     Action(
@@ -121,7 +123,7 @@ _ACTIONS: Final = (
     Action(
         "remove",
         N_("end the user's logins and roles, revoke their webhooks, and reserve the name"),
-        options=["keep-webhooks", "delete-recent", "everything", *_LIST_OPTIONS],
+        options=["keep-webhooks", "keep-invitations", "delete-recent", "everything", *_LIST_OPTIONS],
     ),
     Action("restore", N_("let a removed user back in, without their logins, roles and webhooks")),
     Action("name", N_("change the display name; - removes it"), [N_("TEXT")]),
@@ -129,7 +131,7 @@ _ACTIONS: Final = (
     Action(
         "erase",
         N_("permanently delete the account and all its data"),
-        options=["discard-evidence", *_LIST_OPTIONS],
+        options=["discard-evidence", "keep-invitations", *_LIST_OPTIONS],
     ),
 )
 
@@ -144,6 +146,7 @@ _ACTIONS: Final = (
     options=(
         YES,
         KEEP_WEBHOOKS,
+        KEEP_INVITATIONS,
         Option("discard-evidence", FLAG, N_("with NAME erase: discard the reports that would prevent it")),
         Option("names-from", FILE_NAME, N_("remove or erase the people in this file, instead of NAME")),
         Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
@@ -195,6 +198,7 @@ async def users(
             yes=options["yes"],
             dry_run=dry_run,
             keep_webhooks=options["keep_webhooks"],
+            keep_invitations=options["keep_invitations"],
         )
     elif dry_run and action:
         raise UsageError(N_("--dry-run works only with --names-from"))
@@ -202,6 +206,15 @@ async def users(
         raise UsageError(N_("--unless-in-use works only with --names-from"))
     else:
         await _manage_user(admin, name, action, **options)
+
+
+def _check_deletion_options(
+    action: str | None, value: Value, *, delete_recent: bool, everything: bool
+) -> None:
+    if delete_recent and not (action in {"mute", "remove"} and value):
+        raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
+    if everything and not delete_recent:
+        raise UsageError(N_("--everything works only with --delete-recent"))
 
 
 async def _manage_user(
@@ -213,30 +226,42 @@ async def _manage_user(
     delete_recent: bool,
     everything: bool,
     discard_evidence: bool,
+    keep_invitations: bool,
     **options: bool,
 ) -> None:
     if argument and action != "export":  # Only a directory may have any bytes.
         argument = check_argument(argument)
     value = _parse_value(action, argument)
-    if delete_recent and not (action in {"mute", "remove"} and value):
-        raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
-    if everything and not delete_recent:
-        raise UsageError(N_("--everything works only with --delete-recent"))
+    _check_deletion_options(action, value, delete_recent=delete_recent, everything=everything)
     if action in {"erase", "remove"} or delete_recent:
         admin.require_unambiguous_board()
     if not name:
         await _list_users(admin)
     elif action == "erase":
-        await departures.erase_user(admin, name, yes=options["yes"], discards_evidence=discard_evidence)
+        await departures.erase_user(
+            admin,
+            name,
+            yes=options["yes"],
+            discards_evidence=discard_evidence,
+            keep_invitations=keep_invitations,
+        )
     elif action == "export":
         await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
         await export_user(admin, name, DIRECTORY.parse(str(value)))
     elif action in {"guest", "member"}:
-        await _set_guest(admin, name, value, is_guest=action == "guest")
+        await _set_guest(admin, name, value, is_guest=action == "guest", keep_invitations=keep_invitations)
+    elif action == "remove":
+        await _remove(admin, name, keep_webhooks=options["keep_webhooks"], keep_invitations=keep_invitations)
     else:
         await _apply_action(admin, name, action, value, **options)
-        if delete_recent:
-            await _delete_recent(admin, name, everything=everything)
+    if name and delete_recent:
+        await _delete_recent(admin, name, everything=everything)
+
+
+async def _remove(admin: Admin, name: str, **keeps: bool) -> None:
+    is_removed = (await _fetch_user(admin, name))["removed"]
+    await departures.remove_user(admin, name, is_removed=is_removed, **keeps)
+    _print_users(admin, [await _fetch_user(admin, name)])
 
 
 async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
@@ -301,9 +326,7 @@ async def _issue_reset_link(admin: Admin, name: str, guest_until: float | None) 
 
 
 async def _store_action(admin: Admin, name: str, action: str, value: Value, *, keep_webhooks: bool) -> None:
-    if action == "remove":
-        await departures.remove_user(admin, name, keep_webhooks=keep_webhooks)
-    elif action == "admin" and not value:
+    if action == "admin" and not value:
         await departures.dismiss_administrator(admin, name, keep_webhooks=keep_webhooks)
     else:
         await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
@@ -316,14 +339,16 @@ def _say_guest_channels(admin: Admin, channels: Sequence[str]) -> None:
         admin.show.say(N_("They are in no channel."))
 
 
-async def _set_guest(admin: Admin, name: str, new_end: Value, *, is_guest: bool) -> None:
+async def _set_guest(
+    admin: Admin, name: str, new_end: Value, *, is_guest: bool, keep_invitations: bool
+) -> None:
     until = None
     if not is_guest:
         await send_request(admin, SetSetting("", settings.GUEST, "", name, None))
         admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
     else:
         if not (await fetch_settings(admin, name))[settings.GUEST]:
-            await departures.make_guest(admin, name)
+            await departures.make_guest(admin, name, keep_invitations=keep_invitations)
         if new_end is not None:
             await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, new_end or None))
         user = await _fetch_user(admin, name)
@@ -335,9 +360,7 @@ async def _set_guest(admin: Admin, name: str, new_end: Value, *, is_guest: bool)
 
 
 async def _warn_of_consequences(admin: Admin, name: str, action: str | None, value: Value) -> None:
-    if action == "remove":
-        await departures.warn_of_lost_roles(admin, [name])
-    elif action in {"free", "admin", "teacher"} and not value:  # Both roles end with the password.
+    if action in {"free", "admin", "teacher"} and not value:  # Both roles end with the password.
         await departures.warn_of_revoked_role(
             admin, name, administrator=action != "teacher", teacher=action != "admin"
         )

@@ -20,6 +20,7 @@ class UsableInvitation:
     :param space: the space that it joins, or empty for an invitation to the board.
     :param title: the title or name of that space.
     :param guests: the terms of the guests that it creates, or None if it creates members.
+    :param creator: the user who issued it; empty if it was issued on a server's machine.
     """
 
     id: Annotated[str, Field("id", string)]
@@ -27,20 +28,30 @@ class UsableInvitation:
     title: Annotated[str, Field("title", string, "", always=True)]
     expires: Annotated[float, Field("expires", Real(-1e18, 1e18))]
     guests: Annotated[GuestTerms | None, GUEST_TERMS] = None
+    creator: Annotated[str, Field("creator", validation.name, "")] = ""
 
 
 @value
 class RemovalPreview(Reply):
-    """The webhooks that a removal would revoke. For the whole board, also the invitations that stay valid.
+    """The webhooks that a removal would revoke. The other fields concern only a removal from the board.
 
+    :param invitations: those that stay valid.
     :param has_code: whether the board's invitation code stays valid too.
     :param more: whether a list was truncated.
+    :param bots: the bots that would stop.
+    :param ownerless_channels: the private channels outside spaces that would lose their last owner.
+    :param ownerless_spaces: the titles or names of the spaces that would.
     """
 
     webhooks: Annotated[tuple[Webhook, ...], objects_field("webhooks", Webhook)]
     invitations: Annotated[tuple[UsableInvitation, ...], objects_field("invitations", UsableInvitation)] = ()
     has_code: Annotated[bool, Field("has_code", FLAG, default=False)] = False
     more: Annotated[bool, MORE] = False
+    bots: Annotated[tuple[str, ...], Field("bots", list_of(validation.name), ())] = ()
+    ownerless_channels: Annotated[
+        tuple[str, ...], Field("ownerless_channels", list_of(validation.name), ())
+    ] = ()
+    ownerless_spaces: Annotated[tuple[str, ...], Field("ownerless_spaces", list_of(string), ())] = ()
 
 
 @operation("prever remocao", "preview_removal", result=RemovalPreview, budget=budgets.NAMES)

@@ -252,16 +252,16 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
                 raise UserError("interrupted")
 
         self.before_request = interrupt
-        for requests in range(6, 30):
+        for requests in range(7, 30):
             left = requests
             if self.run_command("users", NAME, "erase", "--yes") == 0:
                 break
-            if requests == 6:
+            if requests == 7:
                 self.refused("usuario_removido", "login", user=NAME)  # the erasure has begun
                 for server in self.cluster.servers:
                     server.kill()
                 self.cluster.form()
-        self.assertGreater(requests, 8)
+        self.assertGreater(requests, 9)
         self.assert_nothing_is_left()
 
     def test_nothing_is_erased_without_a_confirmation_or_under_a_similar_name(self):
@@ -474,6 +474,6 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
 
         self.change(self.ana, "convite", "o convite")
         self.change(self.ana, "politica", "convite")
-        self.erase()
+        self.assertEqual(self.run_command("users", NAME, "erase", "--yes", "--keep-invitations"), 0)
         self.assertEqual(answers(NAME), answers("Zenobia"))
         self.refused("usuario_removido", "login", user=NAME, password="uma senha", invite="o convite")

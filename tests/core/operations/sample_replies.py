@@ -96,7 +96,8 @@ EXAMPLES = {
     LoginExtended: LoginExtended(is_renewable=True),
     WebhookCreated: WebhookCreated("0f" * 16),
     WebhookList: WebhookList(
-        (Webhook("0f" * 16, "geral", "alertas", "ana", 1.5), Webhook("1e" * 16, "", "antigo", "", 2.5))
+        (Webhook("0f" * 16, "geral", "alertas", "ana", 1.5), Webhook("1e" * 16, "", "antigo", "", 2.5)),
+        protected=("0f" * 16,),
     ),
     SettingsShown: SettingsShown({"topico": "Avisos", "papel": {"ana": "dono"}}),
     About: About("Turma 5", "convite", has_administrator=True),
@@ -151,8 +152,11 @@ EXAMPLES = {
     ContactPreview: ContactPreview(2, (Unsupervised("7a", "7º A", True, 30, True, False, True),)),
     RemovalPreview: RemovalPreview(
         (Webhook("0a", "geral", "ci", "bia", 1.0),),
-        (UsableInvitation("0b", "7a", "7º A", 2.0, GuestTerms(("7a",), 3.0)),),
+        (UsableInvitation("0b", "7a", "7º A", 2.0, GuestTerms(("7a",), 3.0), "ana"),),
         has_code=True,
+        bots=("robo",),
+        ownerless_channels=("diario",),
+        ownerless_spaces=("7º A",),
     ),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),

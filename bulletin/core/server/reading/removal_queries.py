@@ -5,7 +5,7 @@ from typing import Final
 
 from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
-from bulletin.core.board.access.permissions import is_moderator
+from bulletin.core.board.access.permissions import is_moderator, is_private
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import REVISION_OF_LEVEL
@@ -16,7 +16,7 @@ from bulletin.core.board.handlers.roles import (
     webhooks_lost_with_roles,
 )
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, WEBHOOK
+from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, OWNER, TOKEN, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.people_replies import guest_terms
@@ -48,11 +48,35 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
         people = {name for user in people for name in settings.bots.with_bots(user)}
         places = sorted({place for user in people for place in webhooks_lost_by(settings, user, "")})
     webhooks = describe_webhooks(settings, places[:LISTED_MAX])
-    leaves_board = not (channel or role)
-    invitations = list(_usable_invitations(board, people, request.time)) if leaves_board else []
-    has_code = leaves_board and settings.policy == INVITE_ONLY and settings.get(INVITE) is not None
-    more = max(len(places), len(invitations)) > LISTED_MAX
-    return RemovalPreview(webhooks, tuple(invitations[:LISTED_MAX]), has_code, more)
+    if channel or role:
+        return RemovalPreview(webhooks, more=len(places) > LISTED_MAX)
+    invitations = list(_usable_invitations(board, people, request.time))
+    bots = sorted(name for name in people if settings.bots.owner_of(name) and settings.get_all(TOKEN, name))
+    ownerless = _rosters_losing_their_owners(settings, people)
+    channels = [name for name in ownerless if not settings.spaces.space_of(name)]
+    spaces = [settings.spaces.space_label(name) for name in ownerless if settings.spaces.space_of(name)]
+    return RemovalPreview(
+        webhooks,
+        tuple(invitations[:LISTED_MAX]),
+        has_code=settings.policy == INVITE_ONLY and settings.get(INVITE) is not None,
+        more=any(len(each) > LISTED_MAX for each in (places, invitations, bots, channels, spaces)),
+        bots=tuple(bots[:LISTED_MAX]),
+        ownerless_channels=tuple(channels[:LISTED_MAX]),
+        ownerless_spaces=tuple(spaces[:LISTED_MAX]),
+    )
+
+
+def _rosters_losing_their_owners(settings: BoardSettings, people: AbstractSet[str]) -> list[str]:
+    """Return the spaces and private channels whose owners are all among these people."""
+    roles = settings.roles
+    owned = {name for user in people for name in roles.rosters[user] if roles.role_in(name, user) == OWNER}
+    return sorted(
+        name
+        for name in owned
+        if is_private(settings, name)
+        and not settings.groups.is_group(name)
+        and all(user in people for user, role in roles.roles_in(name).items() if role == OWNER)
+    )
 
 
 def asker_of(board: StateMachine, request: Request) -> Actor:
@@ -83,7 +107,7 @@ def _usable_invitations(
             and link.creator not in people
             and not is_for_teacher(settings, id_)
         ):
-            yield UsableInvitation(id_, "", "", link.expires_at, guest_terms(board, id_))
+            yield UsableInvitation(id_, "", "", link.expires_at, guest_terms(board, id_), link.creator)
     spaces = {space for user in people for space in settings.roles.rosters[user]}
     spaces.update(space for user in people for space in settings.spaces.barring[user])
     for space in sorted(spaces):
@@ -91,4 +115,6 @@ def _usable_invitations(
             join = find_join_link(settings, id_, time)
             if join and join.creator not in people and join.creates_accounts(settings):
                 title = settings.spaces.space_label(space)
-                yield UsableInvitation(id_, space, title, join.expires_at, guest_terms(board, id_))
+                yield UsableInvitation(
+                    id_, space, title, join.expires_at, guest_terms(board, id_), join.creator
+                )

@@ -168,6 +168,17 @@ class InvitationTests(RemovalCase):
             self.assertEqual((listed, reply.get("has_code", False)), expected)
         self.assertEqual(self.previewed(self.ana, "bia"), {"avisos", "notas", "agenda"})
 
+    def test_preview_names_the_spaces_and_private_channels_that_lose_their_last_owner(self):
+        self.done("channel", **self.bia, channel="diario", private=True)
+        self.done("channel", **self.bia, channel="velho", private=True)
+        self.done("trash", **self.bia, channel="velho")
+        self.done("group", **self.bia, members=["ana", "dora"])
+        for members, spaces in (["bia"], None), (["bia", "dora"], ["7a"]):
+            reply = self.done("preview_removal", **self.ana, members=members)
+            self.assertEqual(
+                (reply["ownerless_channels"], reply.get("ownerless_spaces")), (["diario"], spaces)
+            )
+
     def test_an_administrators_replacement_is_no_stronger_than_the_teachers_link(self):
         self.change(self.ana, "convida", True, which="dora")
         self.change(self.ana, "politica", "convite")

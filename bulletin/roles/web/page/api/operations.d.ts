@@ -1560,6 +1560,9 @@ declare namespace Replies {
     has_code?: boolean;
     mais: boolean;
     more: boolean;
+    bots?: string[];
+    ownerless_channels?: string[];
+    ownerless_spaces?: string[];
   }
   interface ReplyCounts {
     respostas: Record<string, number>;
@@ -1832,6 +1835,7 @@ declare namespace Replies {
     title: string;
     expires: number;
     guests?: GuestTerms;
+    creator?: string;
   }
   interface UserData {
     entries?: Record<string, unknown>[];
@@ -1878,6 +1882,7 @@ declare namespace Replies {
     webhooks: Webhook[];
     mais: boolean;
     more: boolean;
+    protected?: string[];
   }
 }
 
@@ -2252,6 +2257,7 @@ type ErrorReason =
   | 'denuncias_lotadas'
   | 'denuncia_inexistente'
   | 'tem_provas'
+  | 'gancho_alheio'
   | 'so_docentes_descartam'
   | 'outra_data'
   | 'fixados'

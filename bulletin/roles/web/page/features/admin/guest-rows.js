@@ -8,15 +8,22 @@ import { admitsGuests } from '../../model/names/guests.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { question } from '../../widgets/question.js';
 import { shownName } from './people.js';
+import { invitationOffer } from './replaced-invitations.js';
 import { hasEnded, lastDay, lastDayField } from '../../widgets/guests/dates.js';
 import { say } from '../../widgets/guests/sentences.js';
 
-/** @param {string} person Returns the warnings before they become a guest. */
-async function demotionCautions(person) {
-  const { webhooks, invitations, has_code: hasCode } = await read('preview_removal', { members: [person] });
-  const names = webhooks.map(({ name }) => name).join(', ');
-  const canReturn = hasCode || invitations.some(({ guests }) => !guests);
-  return [names && say('lostWebhooks', { names }), canReturn && say('usableInvitation')].filter(Boolean);
+/**
+ * Returns the offer to replace the invitations for members, with a warning about the person's webhooks.
+ * @param {import('./dialog.js').AdminDialog} admin
+ * @param {string} person
+ */
+async function demotionOffer(admin, person) {
+  const preview = await read('preview_removal', { members: [person] });
+  const names = preview.webhooks.map(({ name }) => name).join(', ');
+  const cautions = names ? [element('p', { className: 'caution' }, say('lostWebhooks', { names }))] : [];
+  const forMembers = preview.invitations.filter(({ guests }) => !guests);
+  const offer = invitationOffer(admin, { ...preview, invitations: forMembers });
+  return { ...offer, details: [...cautions, ...offer.details] };
 }
 
 /**
@@ -33,13 +40,18 @@ export function guestRows(admin, current, channelsOf) {
     const person = current();
     const act = person.guest ? 'makeMember' : 'makeGuest';
     const values = { name: shownName(person) };
-    const cautions = person.guest ? [] : await demotionCautions(person.name);
+    const demotion = person.guest ? undefined : await demotionOffer(admin, person.name);
     question({
       title: say(`${act}Question`, values),
       help: say(`${act}Help`, values),
-      details: cautions.map((caution) => element('p', { className: 'caution' }, caution)),
+      details: demotion?.details,
       button: say(act),
-      send: () => set('visitante', person.guest ? null : true),
+      async send() {
+        await admin.set('visitante', person.guest ? null : true, person.name);
+        await demotion?.replaceTicked();
+        await demotion?.showNew();
+        await admin.reload();
+      },
       focusesCancel: true,
     });
   }));

@@ -1,7 +1,9 @@
 // @ts-check
-// The question before a person is removed from the board, with the classes, webhooks and invitations that it affects.
+// The question before a person is removed from the board, with everything that the removal affects.
 
 import { read, write } from '../../api/ask.js';
+import { element, find } from '../../basics/dom.js';
+import { readable } from '../../model/names/readable.js';
 import { lastTeacherWarning } from '../../widgets/last-teacher.js';
 import { webhookOffer } from '../../widgets/lost-webhooks.js';
 import { question } from '../../widgets/question.js';
@@ -9,6 +11,18 @@ import { shownName } from './people.js';
 import { deletionOffer } from './recent-posts.js';
 import { invitationOffer } from './replaced-invitations.js';
 import { say } from './sentences.js';
+
+/** @param {Replies.RemovalPreview} preview Names the bots that stop, and what loses its last owner. */
+function cautions({ bots = [], ownerless_channels: channels = [], ownerless_spaces: spaces = [] }) {
+  /** @type {(key: 'stoppedBots' | 'channelsLoseOwner' | 'spacesLoseOwner', names: string[]) => HTMLElement[]} */
+  const naming = (key, names) =>
+    (names.length ? [element('p', {}, say(key, { names: names.map(readable).join(', ') }))] : []);
+  return [
+    ...naming('stoppedBots', bots),
+    ...naming('channelsLoseOwner', channels.map((channel) => `#${channel}`)),
+    ...naming('spacesLoseOwner', spaces),
+  ];
+}
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
@@ -27,16 +41,18 @@ export async function askForRemoval(admin, person, deletePosts) {
   question({
     title: say('removeQuestion', values),
     help: say('removeConsequence', values),
-    details: [...warning, ...webhooks.details, ...invitations.details, deletion.label],
+    details: [...warning, ...cautions(preview), ...webhooks.details, ...invitations.details, deletion.label],
     button: say('remove'),
     isDestructive: true,
     async send() {
       const deletes = deletion.box.checked;
       await write('set', { user: admin.user, setting: 'banido', which: person.name, value: true, ...webhooks.fields() });
       admin.refresh();
+      await invitations.replaceTicked();
       if (deletes) await deletePosts();
-      await invitations.apply();
+      await invitations.showNew();
       await admin.reload();
     },
   });
+  find('question')?.scrollTo(0, 0); // Focusing the button scrolls past the name if there are many details.
 }

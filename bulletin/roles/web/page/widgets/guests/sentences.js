@@ -40,7 +40,6 @@ export const say = sentenceTable({
   makeGuestHelp: '{name} will keep only the channels and spaces to which they were added, '
     + 'and will see only the people there.',
   lostWebhooks: 'Their webhooks will be revoked: {names}.',
-  usableInvitation: 'They could still use an invitation with another account. To prevent that, revoke it.',
   makeMember: 'Make a member',
   makeMemberQuestion: 'Make {name} a member?',
   makeMemberHelp: '{name} will be able to read all public channels, including earlier posts, with no end date.',
