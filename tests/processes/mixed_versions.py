@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import time
 from contextlib import closing
 from pathlib import Path
 
@@ -17,6 +18,7 @@ from tests.support.optional import commit, require
 PREVIOUS_COMMIT = "ca54ee3bf"
 PREVIOUS_VERSION = "2.0.0"
 PASSWORD = "a long password"
+DAY_SECONDS = 86_400
 
 
 def install_previous_release(folder):
@@ -52,6 +54,8 @@ def read_tables(server_directory):
 class Workload(SampleUsers):
     """Users who make every kind of write that the previous release has, any number of times.
 
+    Writes that need a mail server, a push service or an identity provider are left out.
+
     :param administer: runs an administration command.
     """
 
@@ -83,6 +87,10 @@ class Workload(SampleUsers):
         self.write("ana", "channel", channel=channel, threads=True)
         self._converse(guest, channel=channel)
         self._attach(channel)
+        self._ask_and_report(channel=channel)
+        self._save_and_schedule(channel=channel)
+        self._run_space(guest)
+        self._change_logins(guest)
         self._manage(guest, channel)
         self._erase_bot_owner(channel)
 
@@ -124,6 +132,63 @@ class Workload(SampleUsers):
         self.write("ana", "cancel_upload", file=cancelled)
         self.write("ana", "publish", channel=channel, message="anexo", files=[{"id": kept, "name": "a"}])
 
+    def _ask_and_report(self, **here):
+        self.set("ana", "anonimas", True, here["channel"])
+        question = self.write("bia", "ask_anonymously", message="Cai na prova?", **here)["seq"]
+        self.write_unnoted("ana", "reveal_asker", seq=question, **here)
+        self.write("bia", "keep_waiting", seq=question, **here)
+        answer = self.write("ana", "publish", message="Cai", reply=question, **here)["seq"]
+        self.write("ana", "accept", seq=answer, **here)
+        self.write("ana", "mark_thread_unread", seq=question, **here)
+        self.write("ana", "mark_read", positions=f"- 0 {answer} {here['channel']}", unmark=True)
+        self.write("bia", "report", seq=answer, reason="Errado", to_administrators=True, **here)
+        for report in self.call(ADMINISTRATOR, "reports")["reports"]:
+            self.write(ADMINISTRATOR, "close_report", report=report["id"], delete=False)
+
+    def _save_and_schedule(self, **here):
+        tomorrow = time.time() + DAY_SECONDS
+        self.write("ana", "close_poll", seq=1, **here)
+        self.set("bia", "canal_favorito", True, which=here["channel"])
+        self.set("bia", "conversa_favorita", True if self.rounds % 2 else None, which="ana")
+        self.write("bia", "save", seq=1, **here)
+        self.write("bia", "remind", seq=1, at=tomorrow, message="Votar", language="pt", **here)
+        for ending in ("send_scheduled", "unschedule"):
+            number = self.write("ana", "schedule", message="Bom dia", at=tomorrow, **here)["number"]
+            weekly = {"weekly": True, "time_zone": "America/Sao_Paulo"}
+            self.write("ana", "reschedule", number=number, message="Boa tarde", at=tomorrow + 60, **weekly)
+            self.write("ana", ending, number=number)
+        text = f"lembrete {self.rounds}"
+        self.write_unnoted("bia", "schedule", dst="ana", message=text, at=time.time() + 2)
+        until(lambda: text in str(self.history("ana", user="ana")), "the post that the leader sends", 60)
+
+    def _run_space(self, guest):
+        space, club = f"turma-{self.rounds}", f"clube-{self.rounds}"
+        key, successor = f"j{self.rounds:023}", f"k{self.rounds:023}"
+        # A repeated request would list the channels that the space has by then.
+        self.write_unnoted(ADMINISTRATOR, "create_space", space=space, owners=["ana"], moderators=["bia"])
+        self.write("ana", "add_space_channel", space=space, title="Laboratório", kind="threads")
+        link = self.write("ana", "create_link", kind="join", space=space, key=key)["link"]
+        self.write_unnoted(guest, "join_space", key=key)
+        self.write("ana", "set_roles", space=space, remove=[guest], keep_webhooks=True)
+        self.write_unnoted(
+            ADMINISTRATOR, "create_link", kind="join", space=space, key=successor, replace=True, like=link
+        )
+        self.write("ana", "channel", channel=club, private=True)
+        self.write("ana", "set_roles", space=club, members=["bia", guest])
+        for operation in ("trash", "restore", "trash"):
+            self.write("ana", operation, channel=club)
+        self.write(ADMINISTRATOR, "delete_trashed", channel=club)
+
+    def _change_logins(self, person):
+        key = f"r{self.rounds:023}"
+        self.write_unnoted(person, "terminal_token", key=f"{TOKEN_PREFIX}t{self.rounds:031}")
+        self.write_unnoted(person, "end_logins")
+        self.write(ADMINISTRATOR, "create_link", kind="reset", which=person, key=key)
+        del self.notes["tokens"][person]
+        reply = self.write_unnoted(person, "reset_password", key=key, password=PASSWORD, shared=True)
+        self.notes["tokens"][person] = reply["token"]
+        self.write_unnoted(person, "extend_login")
+
     def _manage(self, guest, channel):
         hook, hook_key, link_key = (
             f"ci-{self.rounds}",
@@ -146,6 +211,17 @@ class Workload(SampleUsers):
         chat = self.folder / "chat.txt"
         chat.write_text(f"25/12/2024 19:02 - Gabi {self.rounds}: Feliz Natal, @bia\n")
         self.administer("import", str(chat), "--channel", f"importado-{self.rounds}", "--yes")
+
+    def admit_guest(self):
+        """Only an invite-only board has guests, so this shuts out users without a password for a moment."""
+        guest, key = f"externa-{self.rounds}", f"g{self.rounds:023}"
+        access = {"channels": [f"sala-{self.rounds}"], "guest_until": time.time() + DAY_SECONDS}
+        self.set(ADMINISTRATOR, "politica", "convite")
+        self.write_unnoted(ADMINISTRATOR, "create_link", kind="invite", key=key, guest=True, **access)
+        self.add_account(guest, invite=key)
+        self.write(guest, "publish", channel=f"sala-{self.rounds}", message="Obrigada")
+        self.set(ADMINISTRATOR, "visitante", None, which=guest)
+        self.set(ADMINISTRATOR, "politica", "aberto")
 
     def expire_post(self):
         """Exceed a retention limit, and wait for the removal, which the leader itself writes to the log."""

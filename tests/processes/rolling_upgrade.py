@@ -185,6 +185,7 @@ class Operator:
         for machine in self.machines:
             self.install(machine, self.old)
         self.start(one, self.old, "--open", "--servers=1", "--retain-seconds=1")
+        one.command("policy", "open")
         site.join(two, one)
         site.join(three, one)
         wait_for(lambda: "any 1 machine" in one.command("servers", status=None), "three voters")
@@ -246,7 +247,7 @@ class Operator:
 
         assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == level, name
         # Each machine has its own broker, so posts get through even if old and new roles can't talk.
-        expected = {"versions", "no_policy"} if level == SERVED_LEVEL else set()
+        expected = {"versions"} if level == SERVED_LEVEL else set()
         wait_for(lambda: doctor_codes(self.machines[1]) <= expected, f"a healthy board after: {name}")
         if self.pages:
             self.pages.exchange_posts(name)
@@ -283,8 +284,6 @@ class Operator:
             for machine in self.machines:
                 self.restart(machine, self.new)  # the hold is remembered
             wait_for(lambda: upgrade_state(two)["step"] == "finish", "a held upgrade")
-            assert "no_policy" in doctor_codes(two)
-            two.command("policy", "open")
             follower = next(machine for machine in self.machines if machine is not self.leader())
             assert upgrade_state(follower, "--finish")["level"] == NEWEST_LEVEL
         if self.pages:

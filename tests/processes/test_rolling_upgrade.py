@@ -103,6 +103,7 @@ class RollingUpgradeTests(SynchronousTestCase):
 
         def write_and_compare(level):
             workload.write_every_kind()
+            workload.admit_guest()
             workload.check_passwords()
             until(
                 lambda: (
@@ -124,9 +125,8 @@ class RollingUpgradeTests(SynchronousTestCase):
         self.assertIs(board.leader(), one)
         workload.expire_post()
         workload.set(ADMINISTRATOR, "pagina", "https://board.invalid")
-        workload.administer("policy", "open")  # Otherwise that URL would close the board.
         workload.administer("mail", "on", "--times", "07:00", "--zone", "UTC")
-        add_subscriber(workload, "lucia", smtp.texts, language="es")  # The previous release lacks Spanish.
+        add_subscriber(workload, "lucia", smtp.texts, language="es")
         write_and_compare(NEWEST_LEVEL - 1)
         restart(one, old)
         workload.write("bia", "message", dst="lucia", message="Hola")
