@@ -39,6 +39,7 @@ SLOW = (
     "test_packaging",
     # Campaigns: many seeds, faults or combinations
     "generated.test_campaign",
+    "generated.test_restore",
     "simulation.test_board_tier",
     "simulation.test_campaign",
     "simulation.test_log_tier",

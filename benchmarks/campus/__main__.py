@@ -16,6 +16,7 @@ posts and 200,000 reactions; benchmarks/README.md has all rates. The parts are:
               nothing acknowledged is lost, and prints the longest pause; needs Docker; only with --only
     turns     the servers' longest turn during each of the largest actions; only with --only
     later     2,000 scheduled posts that are due at once, and their cost while idle; only with --only
+    restore   the time and memory of a restore after 300 erasures, beside --exactly; only with --only
 
 To measure a deployment of your own, restore a backup of a filled board into it, and give --web-ports. The
 benchmark writes to it, but leaves out what needs its processes: CPU times, the erasure, the kill and the
@@ -43,11 +44,12 @@ from benchmarks.campus.filler import fill
 from benchmarks.campus.later import measure_later
 from benchmarks.campus.maintenance import check_maintenance
 from benchmarks.campus.population import COURSE_SIZE, MANIFEST, Population
+from benchmarks.campus.restoring import measure_restore
 from benchmarks.campus.turns import measure_turns
 from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 
 PARTS = ("fill", "browser", "costs", "crowd", "sync")
-EXTRA_PARTS = ("maintenance", "failover", "turns", "later")
+EXTRA_PARTS = ("maintenance", "failover", "turns", "later", "restore")
 
 
 def parse_options():
@@ -136,6 +138,8 @@ def main():
             measure_turns(folder, options.baseline)
         if "later" in options.only:
             measure_later(folder)
+        if "restore" in options.only:
+            measure_restore(folder)
         if options.web_ports:
             measure(options, Deployment(Population.load(folder), options.web_ports))
         elif set(options.only) - {"fill", *EXTRA_PARTS}:

@@ -13,7 +13,8 @@ change to a post with that post's removal, and fills lists to their real limits.
 - Every few requests: a board that is loaded from the tables equals the running one, including its indexes. It
   then follows the log, and must keep the same digest. At the newest level, the invariants hold too.
 - At the end, unless the seed has shrunk the deduplication window: a backup restores to the same board, and a
-  rebuilt search index finds the same posts.
+  rebuilt search index finds the same posts. Earlier backups are restored over the board, and then allow only
+  what both the backup and the board do.
 
 `test_names` plays the script with its own short names, and with the awkward ones that the seeds use. The results
 must be equal.
@@ -30,6 +31,7 @@ must be equal.
     invariants   what must hold between the settings and the posts
     comparison   compares two state machines, with their derived indexes
     restoring    rebuilds the search index, backs up and restores, on real files
+    merging      restores an earlier backup over the board, and checks who may do what
     campaign     the run of one seed
     bugs         planted bugs, which the test must find
     school       three ordinary school years, which `test_year` checks

@@ -94,7 +94,8 @@ class CheckedBoard:
         self.reloaded_settings = set()
         self.history = []
         """A line for each request and event."""
-        self._old_violations = set()
+        self.old_violations = set()
+        """The invariants that the rules of a released level have broken."""
         self.server.settings = {"newest_level": level}
         if source is not None:
             form_old_board(cluster, level, source.cluster)
@@ -276,8 +277,8 @@ class CheckedBoard:
         self._wait_until(lambda: self.server.replica.written == self.server.replica.applied)
         violations = set(find_violations(self))
         if self.state.level < NEWEST_LEVEL:  # Released rules can't be corrected.
-            self._old_violations |= violations
-        assert violations <= self._old_violations, sorted(violations - self._old_violations)
+            self.old_violations |= violations
+        assert violations <= self.old_violations, sorted(violations - self.old_violations)
 
 
 class AwkwardBoard(CheckedBoard):

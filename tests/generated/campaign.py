@@ -1,5 +1,6 @@
 """The run of one seed: the script, random requests and events, and finally a backup and a restore."""
 
+from contextlib import closing
 from functools import cache
 from random import Random
 
@@ -10,6 +11,7 @@ from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from tests.generated.board import OPERATOR, PASSWORD, AwkwardBoard, Refused, Request
 from tests.generated.generator import Focus, Generator
+from tests.generated.merging import Backups
 from tests.generated.races import random_removal
 from tests.generated.restoring import check_restore
 from tests.generated.script import DAY, SCENES, key
@@ -20,6 +22,9 @@ VARIATIONS_MAX = 5
 ROUNDS = 50
 STEPS_PER_ROUND = 10
 """The board is reloaded and checked after each round."""
+
+BACKUP_ROUNDS = (0, 25, 45)
+"""The backups from before these rounds are finally restored over the board."""
 
 
 def play_script(board):
@@ -50,15 +55,24 @@ def run_seed(seed):
     rng = Random(seed)
     generator = Generator(scripted_board().succeeded, rng)
     level = NEWEST_LEVEL if seed % 3 else SERVED_LEVEL
-    with AwkwardBoard(seed, level, rng.choice([64, DEDUP_WINDOW_OPERATIONS])).explaining_failure() as board:
+    board = AwkwardBoard(seed, level, rng.choice([64, DEDUP_WINDOW_OPERATIONS]))
+    is_restorable = (
+        board.disk.window == DEDUP_WINDOW_OPERATIONS
+    )  # Real servers take a smaller one for damage.
+    with board.explaining_failure(), closing(Backups(board)) as backups:
         play_script(board)
-        for _ in range(ROUNDS):
+        files = []
+        for number in range(ROUNDS):
+            if is_restorable and number in BACKUP_ROUNDS:
+                files.append(backups.make())
             for _ in range(STEPS_PER_ROUND):
                 _take_step(board, generator, rng)
             board.check()
             _cause_event(board, rng)
-        if board.disk.window == DEDUP_WINDOW_OPERATIONS:  # Real servers take a smaller one for damage.
+        if is_restorable:
             check_restore(board)
+        for file in files:
+            backups.check_merge(file)
     return board
 
 

@@ -5,8 +5,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.repairs.merge_report import Kept
 from bulletin.storage.disk.directory_lock import DirectoryLock
+from bulletin.storage.offline.later_data import find_later_data
 from bulletin.storage.offline.offline_reader import find_server_directories, rank_servers
+from bulletin.storage.offline.repairs import Repairs
 from bulletin.storage.recovery.backup import back_up
 from bulletin.storage.recovery.rescue import inspect_server, most_up_to_date, rescue
 from bulletin.storage.recovery.restore import restore
@@ -51,6 +54,18 @@ class OfflineCommandTests(SynchronousTestCase):
                 self.assertEqual(stored_bytes(data), before, "an older version must still open it")
                 rescue(best, self.folder / "rescued", "one", self.folder / "empty", no_progress)
                 self.assertEqual(inspect_server(self.folder / "rescued").contents, saved)
+
+    def test_every_backup_restores_over_the_board_that_went_on_after_it(self):
+        for archive in sorted(RECORDED.glob("*/backup.tar.xz")):
+            with self.subTest(archive):
+                data, file = self.unpack(archive.with_name("board.tar.xz")), self.folder / "backup"
+                unpack(archive, self.folder)
+                later, unreadable = find_later_data(data, file)
+                self.assertEqual(unreadable, {})
+                repairs = Repairs(later=later.board)
+                merged = restore(file, self.folder / "new", "one", no_progress, repairs=repairs)
+                self.assertGreater(merged.posts, 10)
+                self.assertEqual(merged.kept.names[Kept.LOCKED], set())
 
     def test_backup_includes_posts_that_are_only_in_the_log(self):
         for archive in BOARDS:

@@ -29,6 +29,7 @@ What they build on::
     tolerance, attachment_copies      which losses the board would survive
     backup_status                     the times of the last and the next backup
     restore_checks                    chooses and checks the backup before a restore changes anything
+    restore_preview                   says which later changes a restore keeps
     recovery_steps, upgrade_steps     what the operator must do next
     repairs                           what a recovery leaves out to get past a bug
     votes                             asks the leader to change the membership

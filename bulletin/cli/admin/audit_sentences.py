@@ -127,6 +127,7 @@ AUDIT_SENTENCES: Final = {
     "sem_limite.off": N_("{by} ended the exemption of {whom} from the rate limit"),
     "comandos_cortados": N_("{by} cut the replicated log at {which}; dropped commands: {value}"),
     "linhas_descartadas": N_("{by} dropped unreadable values of the setting {which}: {value}"),
+    "restaurado": N_("{by} restored a backup, and kept the later removals, deletions and restrictions"),
     "exportar": N_("{by} exported the posts of {whom}"),
     "eliminado": N_("{by} erased an account"),
     "apagar_recentes.off": N_("{by} deleted the reactions by {whom} of the last 24 hours"),

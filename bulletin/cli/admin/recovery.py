@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 import attrs
+from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.backup import (
@@ -33,6 +34,7 @@ from bulletin.cli.admin.restore_checks import (
     choose_board,
     warn_of_other_board,
 )
+from bulletin.cli.admin.restore_preview import describe_merge, merge_fields, warn_of_gaps
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
@@ -47,6 +49,7 @@ from bulletin.storage.data_pool import DEFAULT_POOL, DIRECTORY_PREFIX
 from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
 from bulletin.storage.offline.backup_file import reading_backup
 from bulletin.storage.offline.bug_errors import StoppedByBug
+from bulletin.storage.offline.later_data import find_later_data
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.offline.offline_errors import (
     DataDamaged,
@@ -64,10 +67,14 @@ from bulletin.storage.recovery.replacement import (
     REFERENCE_DIRECTORY,
     DirectoryInUse,
     RecoveryReport,
+    commit_draft,
+    discard_draft,
+    draft_of,
     find_references,
-    replace_board,
+    holding_draft,
     require_stopped,
     resume_replacement,
+    write_draft,
 )
 from bulletin.storage.recovery.rescue import (
     ForkedData,
@@ -79,7 +86,11 @@ from bulletin.storage.recovery.rescue import (
     rescue as rescue_disk,
     resume_rescue,
 )
-from bulletin.storage.recovery.restore import require_empty_directory, restore as restore_backup
+from bulletin.storage.recovery.restore import (
+    remove_blobs_from,
+    require_empty_directory,
+    restore as restore_backup,
+)
 from bulletin.storage.sql.log_replay import PostSummary
 from bulletin.system.paths import exists
 
@@ -107,6 +118,16 @@ _UNDOES_CHANGES: Final = N_(
     "the board runs, and ask its users to repeat theirs."
 )
 
+_REPLACES_BOARD: Final = N_(
+    "This replaces the board in {directory} with the backup. Its data is moved aside."
+)
+
+_BRING_BACK: Final = Option(
+    "bring-back",
+    OptionType(lambda text: tuple(text.split("\0")), repeatable=True),
+    N_("restore this person, channel or space as the backup has it, despite later changes; may be repeated"),
+)
+
 _FILES: Final = Option(
     "files", OptionType(S3Address.parse), N_("put the new board's attachments into this store: s3://BUCKET")
 )
@@ -117,7 +138,8 @@ _FILES: Final = Option(
     N_(
         "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory "
         "of incremental backups, the one that supersedes all others is used. If --data holds a board, "
-        "stop that first: after confirmation, its data is moved aside."
+        "stop that first: after confirmation, its data is moved aside. Its later removals, erasures, deletions "
+        "and other restrictions stay in force."
     ),
     Argument(N_("FILE"), "file", FILE_NAME),
     options=(
@@ -125,6 +147,8 @@ _FILES: Final = Option(
         _FILES,
         Option("into-pool", FLAG, N_("--data is the --data-pool of the servers, even if it is empty")),
         Option("allow-missing", FLAG, N_("replace a board even if the backup lacks attachments")),
+        _BRING_BACK,
+        Option("exactly", FLAG, N_("undo all later changes, including removals, erasures and new passwords")),
         DROP_ROW,
         YES,
     ),
@@ -137,11 +161,13 @@ async def restore(
     *,
     into_pool: bool,
     allow_missing: bool,
+    bring_back: tuple[str, ...] | None,
+    exactly: bool,
     drop_row: tuple[str, ...] | None,
     yes: bool,
 ) -> int:
     show, chosen = admin.show, await choose_backup(admin, parse_path(file))
-    path, repairs = chosen.file, Repairs(drop_rows=drop_row or ())
+    path, bucket = chosen.file, _bucket(files)
     choose_board(admin, chosen)
     data, uses_etcd = _machine_directory(admin.options["data"]), _used_etcd(path)
     if (resumed := await deferToThread(resume_replacement, data)) is not None:
@@ -155,25 +181,33 @@ async def restore(
     if not chosen.is_complete:
         show.notice(N_("This backup may be incomplete. Another one may have more posts."))
     warn_of_other_board(admin, chosen, data)
+    later, unreadable = (None, {}) if exactly else await deferToThread(find_later_data, data, path)
+    warn_of_gaps(admin, later, unreadable)
+    repairs = Repairs(None, drop_row or (), later.board if later else None, bring_back or ())
     replaces_board = (
-        old or exists(data / LAYOUT_FILE) or exists(data / REFERENCE_DIRECTORY) or find_references(data, data)
+        old
+        or later
+        or exists(data / LAYOUT_FILE)
+        or exists(data / REFERENCE_DIRECTORY)
+        or find_references(data, data)
     )
     if replaces_board and not allow_missing:
         await check_attachments(admin, path)
-    warning = N_("This replaces the board in {directory} with the backup. Its data is moved aside.")
-    if old and not yes:
-        show.notice(_UNDOES_CHANGES)
-        await admin.warn_and_confirm(warning, yes=False, directory=data)
-    else:
-        show.say(_UNDOES_CHANGES)  # Scripts rely on an empty standard error after a success.
-        if old:
-            show.say(warning, directory=data)
+    if later is None and old:
+        await _confirm_restore(admin, [show.translate(_UNDOES_CHANGES)], data, yes=yes)
+    elif later is None:
+        show.say(_UNDOES_CHANGES)
     if replaces_board:
+        contents = await admin.run_in_thread(
+            partial(_write_draft, path, data, directory, name, bucket, repairs)
+        )
+        if later is not None and contents.kept is not None:
+            preview = [*describe_merge(admin, later, contents.kept, path, repairs.bring_back)]
+            await _confirm_draft(admin, preview, data, directory, bucket, yes=yes)
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
-        work = partial(_restore_in_place, path, data, directory, name, _bucket(files), repairs)
-        contents, aside = await admin.run_in_thread(work)
+        aside, _ = await deferToThread(commit_draft, data, directory)
     else:
-        create = partial(restore_backup, path, directory, name, bucket=_bucket(files), repairs=repairs)
+        create = partial(restore_backup, path, directory, name, bucket=bucket, repairs=repairs)
         contents, aside = await admin.run_in_thread(create), []
     remember_backup(admin, data, path)
     report_dropped_rows(admin, contents.dropped_rows, repairs)
@@ -189,6 +223,7 @@ async def restore(
         missing=missing,
         aside=[*map(str, aside)],
         dropped_rows=contents.dropped_rows,
+        **merge_fields(later, contents.kept),
     )
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 
@@ -227,7 +262,31 @@ def _restore_target(
     return home / expected, expected
 
 
-def _restore_in_place(
+async def _confirm_restore(admin: Admin, consequences: Sequence[str], data: Path, *, yes: bool) -> None:
+    """Print what replacing the board means, and ask unless ``--yes`` was given."""
+    show = admin.show
+    # Scripts rely on an empty standard error after a success.
+    print_line = show.line if yes else show.console.print_error
+    for line in (*consequences, show.translate(_REPLACES_BOARD, directory=data)):
+        print_line(line)
+    await admin.approve_plan(yes=yes, dry_run=False)
+
+
+async def _confirm_draft(
+    admin: Admin, preview: Sequence[str], data: Path, place: Path, bucket: Bucket | None, *, yes: bool
+) -> None:
+    """Ask about a board that is already written, and remove it again unless the operator agrees."""
+    try:
+        with holding_draft(data, place):
+            await _confirm_restore(admin, preview, data, yes=yes)
+    except UserError, CancelledError:
+        if bucket is not None:
+            await deferToThread(remove_blobs_from, bucket, draft_of(place))
+        await deferToThread(discard_draft, place)
+        raise
+
+
+def _write_draft(
     file: Path,
     data: Path,
     place: Path,
@@ -235,16 +294,16 @@ def _restore_in_place(
     bucket: Bucket | None,
     repairs: Repairs,
     progress: ProgressCallback,
-) -> tuple[PostSummary, list[Path]]:
-    """Replace the board in ``data``. Return the new one's contents, and where the old directories are now."""
+) -> PostSummary:
+    """Prepare the board that will replace the one in ``data``, and return its contents."""
     restored: list[PostSummary] = []
 
     def build(draft: Path) -> RecoveryReport:
         restored.append(restore_backup(file, draft, name, progress, bucket, repairs))
         return RecoveryReport(restored[0].missing_files)
 
-    aside, _ = replace_board(data, place, build)
-    return restored[0], aside
+    write_draft(data, place, build)
+    return restored[0]
 
 
 def _print_moved(admin: Admin, aside: Sequence[Path]) -> None:

@@ -1,7 +1,8 @@
 """The ways in which a restore merges a setting's value in the backup with its value in the later board.
 
 The *later board* is the one that the restore replaces. Access returns only if both boards allow it.
-``docs/internals/extending.md`` explains how to choose.
+``docs/internals/extending.md`` explains how to choose, and :mod:`bulletin.core.repairs.merging` applies the
+choice.
 """
 
 from collections.abc import Callable
@@ -25,7 +26,7 @@ class Merge(Enum):
     LATER = auto()
     """The later value, even if there is none. This is for values whose old one could do harm."""
     BY_STEP = auto()
-    """The restore has a step of its own for it, because it depends on other values or on posts."""
+    """:mod:`bulletin.core.repairs.merging` has a step for it, because it depends on other values or on posts."""
 
 
 def merge_values[T](merge: Merge | MergeFunction[T], backup: T | None, later: T | None) -> T | None:

@@ -233,6 +233,10 @@ class StateMachine(CheckedState):
         self._clock += 1
         return Actor("", AuthMethod.ADMINISTRATOR, time, self._clock, REVISION_OF_LEVEL[self.level])
 
+    def finish_repair(self, actor: Actor) -> None:
+        """Enforce the rules that follow every command, for the settings that a repair has changed so far."""
+        self._follow_changed_settings(actor)
+
     # Queries
 
     @property

@@ -68,10 +68,10 @@ def copy_and_verify(
         set_committed(connection, None)  # it describes only the backup that is being restored
         if repairs is None:
             return connection, _replay_for_backup(connection, offline_data.entries, progress)
-        dropped = replay_and_repair(connection, offline_data.entries, repairs)
+        dropped, kept = replay_and_repair(connection, offline_data.entries, repairs)
         contents = _summarise(connection)
         _verify(connection, contents.posts, progress)
-    return connection, attrs.evolve(contents, dropped_rows=dropped)
+    return connection, attrs.evolve(contents, dropped_rows=dropped, kept=kept)
 
 
 def _replay_for_backup(

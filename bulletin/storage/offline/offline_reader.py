@@ -78,6 +78,11 @@ class OfflineData:
     is_running: bool = False
     directory: Path | None = None
 
+    @property
+    def end(self) -> tuple[int, int]:
+        """The term and the index of the last entry."""
+        return (self.entries[-1].term, self.entries[-1].index) if self.entries else self.last[::-1]
+
     def prefixes_in_use(self) -> list[str]:
         return [] if self.directory is None else prefixes_in_use(self.directory, self.document.cluster)
 
@@ -96,6 +101,17 @@ def find_server_directories(directory: Path) -> list[Path]:
         path
         for path in found
         if not any(part.endswith(skipped_suffixes) for part in path.relative_to(directory).parts)
+    ]
+
+
+def find_quarantined_directories(directory: Path) -> list[Path]:
+    """Find the data that servers have set aside as damaged, even where a server has no other data."""
+    folders = (path for depth in ("", "*/", "*/*/") for path in directory.glob(depth + QUARANTINE_DIRECTORY))
+    return [
+        found
+        for folder in sorted(folders)
+        if not any(part.endswith(RETIRED_SUFFIX) for part in folder.relative_to(directory).parts)
+        for found in find_server_directories(folder)
     ]
 
 

@@ -36,6 +36,10 @@ class Provenance:
     recovered: int
     backed_up: int
 
+    def succeeds(self, backup: Provenance) -> bool:
+        """Return whether this board stems from the same one as a backup, and was recovered after it was made."""
+        return self.origin == backup.origin and self.recovered > max(backup.backed_up, backup.recovered)
+
 
 def read_provenance(tables: apsw.Connection, cluster: bytes) -> Provenance:
     def read(key: str, kind: str, default: bytes | int) -> Any:

@@ -15,6 +15,7 @@ The repairs of ``docs/operating/bugs.md`` rely on these rules:
 - **Repairs are offline, on one copy.** The other servers get its snapshot, so they can't diverge.
 """
 
+import gc
 import time
 from collections import Counter
 from collections.abc import Sequence
@@ -28,10 +29,20 @@ from bulletin.core.board.handlers.dates import restart_grace
 from bulletin.core.board.interruptions import stop_restored_posts
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.settings import TRASHED
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry
 from bulletin.core.repairs.dropping import DISPOSABLE, Cut, audit_cut, audit_dropped_rows
+from bulletin.core.repairs.later_board import LaterBoard
+from bulletin.core.repairs.merge_report import MergeReport
+from bulletin.core.repairs.merging import merge_later_board
 from bulletin.core.store.records import RowUnreadable
+from bulletin.storage.offline.backup_merge import (
+    StoredPosts,
+    look_up_names,
+    random_verifier,
+    report_failed_comparison,
+)
 from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.log_replay import commands_of, load_state_machine, replay
 from bulletin.storage.sql.tables import read_last_applied, transaction, write_rows
@@ -39,14 +50,18 @@ from bulletin.storage.sql.tables import read_last_applied, transaction, write_ro
 
 @attrs.frozen
 class Repairs:
-    """The commands and rows that the operator permits a recovery to drop.
+    """The commands and rows that the operator permits a recovery to drop, and what a restore must keep.
 
     :param cut: the commands to drop, if the first of them really fails.
     :param drop_rows: the names of unreadable rows, or of the settings that they belong to.
+    :param later: the board that a restore replaces, whose restrictions stay.
+    :param bring_back: the people, channels and spaces that are exempt from those.
     """
 
     cut: Cut | None = None
     drop_rows: tuple[str, ...] = ()
+    later: LaterBoard | None = None
+    bring_back: tuple[str, ...] = ()
 
     def rows_to_drop(self, tables: apsw.Connection) -> list[RowUnreadable]:
         """Return the unreadable rows, if the operator has named any.
@@ -68,12 +83,15 @@ def dropped_commands(entries: Sequence[Entry], cut: Cut) -> list[tuple[int, byte
     return [command for entry in entries for command in commands_of(entry) if cut.drops(command[0])]
 
 
-def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs: Repairs) -> tuple[str, ...]:
+def replay_and_repair(
+    tables: apsw.Connection, entries: Sequence[Entry], repairs: Repairs
+) -> tuple[tuple[str, ...], MergeReport | None]:
     """Apply entries to a copy of the tables, and prove that a server can load the result.
 
-    :returns: the names of the dropped rows.
+    :returns: the names of the dropped rows, and what was kept of the later board, if there is one.
     :raises CommandFailed: a command fails, and the repairs don't name it.
     :raises RowUnreadable: likewise for a row.
+    :raises UserError: a name to bring back is unknown, or the comparison with the later board has failed.
     """
     dropped, cut = _drop_rows(tables, repairs), None
     if entries:
@@ -93,13 +111,29 @@ def replay_and_repair(tables: apsw.Connection, entries: Sequence[Entry], repairs
         audit_cut(board, now, cut.start, len(dropped_commands(entries, cut)))
     for setting, count in Counter(row.setting for row in dropped).items():
         audit_dropped_rows(board, now, setting, count)
+    names, brought_back = tuple(row.name for row in dropped), look_up_names(board, repairs.bring_back)
+    if repairs.later is None:
+        _finish(tables, board, now)
+        return names, None
+    with report_failed_comparison():
+        kept = merge_later_board(
+            board, repairs.later, brought_back, StoredPosts(tables), now, random_verifier
+        )
+        _finish(tables, board, now)
+        del board
+        gc.collect()  # Its indexes refer to each other, and a large board must not be in memory twice.
+        load_state_machine(tables)
+    return names, kept
+
+
+def _finish(tables: apsw.Connection, board: StateMachine, now: float) -> None:
+    """Make the changes that every recovery makes, and write all changes to the tables."""
     if board.settings.by_subject(TRASHED):  # The operator may be after an item that has just expired.
         restart_grace(board.settings, now)
     stop_restored_posts(board.settings)
     if board.rows:
         changes = WriteBatch(tuple(board.rows), board.applied_state())
         write_rows(tables, [changes], read_last_applied(tables)[1], DEDUP_WINDOW_OPERATIONS)
-    return tuple(row.name for row in dropped)
 
 
 def _drop_rows(tables: apsw.Connection, repairs: Repairs) -> list[RowUnreadable]:

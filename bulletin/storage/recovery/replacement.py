@@ -6,8 +6,8 @@ that can be repeated, so an interrupted replacement leaves either the old board 
 
 import json
 import shutil
-from collections.abc import Callable, Sequence
-from contextlib import closing
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -18,6 +18,7 @@ from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.i18n import UserError
 from bulletin.storage.data_pool import DEFAULT_POOL
 from bulletin.storage.disk.directory_lock import (
+    DirectoryLock,
     sync_parent,
 )
 from bulletin.storage.disk.filesystem import replace_durably
@@ -77,16 +78,49 @@ def replace_board(
     :returns: the new paths of the directories that were moved aside, and the report.
     :raises UserError: the board is running, or the new one could not be written.
     """
+    write_draft(data, place, build)
+    return commit_draft(data, place)
+
+
+def draft_of(place: Path) -> Path:
+    """Return the temporary directory of the new server that will be in ``place``."""
+    return staging_path(place, RESCUING_SUFFIX)
+
+
+def write_draft(data: Path, place: Path, build: Callable[[Path], RecoveryReport]) -> None:
+    """Take the first step of `replace_board`, which leaves the old board as it is."""
     require_stopped(data)
-    draft = staging_path(place, RESCUING_SUFFIX)
+    draft = draft_of(place)
     with report_io_errors(place):
         report = build(draft)
         replace_durably(draft / _REPORT_FILE, json.dumps(attrs.asdict(report)).encode())
         change_owner([draft / _REPORT_FILE], draft.stat())
         if exists(place):
             change_owner((draft, *draft.rglob("*")), place.stat())
+
+
+@contextmanager
+def holding_draft(data: Path, place: Path) -> Iterator[None]:
+    """Lock the draft and the old servers while the operator decides, so that neither changes meanwhile."""
+    with ExitStack() as locks:
+        for directory in (draft_of(place), *find_server_directories(data)):
+            lock = DirectoryLock(directory)
+            with report_io_errors(directory):
+                lock.acquire()
+            locks.callback(lock.release)
+        yield
+
+
+def discard_draft(place: Path) -> None:
+    with report_io_errors(place):
+        shutil.rmtree(draft_of(place))
+
+
+def commit_draft(data: Path, place: Path) -> tuple[list[Path], RecoveryReport]:
+    """Take the remaining steps of `replace_board`, and return its results."""
+    with report_io_errors(place):
         require_stopped(data)  # systemd may have started the old board meanwhile
-        complete = draft.rename(staging_path(place, RESCUED_SUFFIX))
+        complete = draft_of(place).rename(staging_path(place, RESCUED_SUFFIX))
         sync_parent(complete)
     return _replace_old_board(complete, data), _take_report(place)
 

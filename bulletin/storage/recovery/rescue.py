@@ -119,7 +119,7 @@ def inspect_server(
             directory,
             str(data.connection.execute("SELECT value FROM meta WHERE key = 'name'").get),
             data.document,
-            _end_of(data),
+            data.end,
             contents,
             data.unreadable_entries,
             read_member_of_any_version(data.connection),
@@ -129,11 +129,6 @@ def inspect_server(
             bug,
             FailureRecords(directory).command(),
         )
-
-
-def _end_of(data: OfflineData) -> tuple[int, int]:
-    """Return the term and the index of the last entry."""
-    return (data.entries[-1].term, data.entries[-1].index) if data.entries else data.last[::-1]
 
 
 def _rehearse(data: OfflineData, repairs: Repairs) -> tuple[PostSummary, Membership, Bug | None]:
@@ -302,7 +297,7 @@ def rescue(
             open_offline_data(best.directory) as offline_data,
         ):
             # A server that has run since the inspection has newer data, which must not be lost.
-            is_unchanged = offline_data.last == best.applied and _end_of(offline_data) <= best.end
+            is_unchanged = offline_data.last == best.applied and offline_data.end <= best.end
             contents = bootstrap_from(
                 attrs.evolve(offline_data, entries=best.entries) if is_unchanged else offline_data,
                 draft,

@@ -50,7 +50,7 @@ from bulletin.storage.offline.offline_errors import (
     report_io_errors,
 )
 from bulletin.storage.offline.offline_moves import is_mount_point, live_entries
-from bulletin.storage.offline.offline_reader import OfflineData
+from bulletin.storage.offline.offline_reader import OfflineData, open_offline_data
 from bulletin.storage.offline.provenance import record_recovery, successor_id
 from bulletin.storage.offline.repairs import NO_REPAIRS, Repairs
 from bulletin.storage.prefixes import store_prefixes
@@ -154,7 +154,8 @@ def _blobs_appended_to(
         # An older backup has its files in the tables, and the server's first start moves them out.
         if backup.pragma("user_version") >= FIRST_VERSION_WITH_BLOBS:
             for batch in read_appended_blobs(file, start, absent, progress):
-                write(batch)
+                # The merge with the later board may have deleted attachments.
+                write({hash_: data for hash_, data in batch.items() if hash_ in absent})
                 absent.difference_update(batch)
         return describe_files(tables, sorted(absent))
 
@@ -222,6 +223,14 @@ def bootstrap_from(
     return attrs.evolve(
         contents, missing_files=missing, may_be_incomplete=may_be_incomplete(offline_data.connection)
     )
+
+
+def remove_blobs_from(bucket: Bucket, directory: Path) -> None:
+    """Remove from a bucket the blobs of a restored server that is never going to start."""
+    with open_offline_data(directory) as restored, report_io_errors(directory):
+        blobs = S3Blobs(bucket, restored.document.cluster)
+        for hashes in named_blobs(restored.connection):
+            blobs.remove(hashes)
 
 
 def is_restore_unfinished(directory: Path) -> bool:

@@ -13,6 +13,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
 from bulletin.core.repairs.dropping import Cut, leave_deleted_post
+from bulletin.core.repairs.merge_report import MergeReport
 from bulletin.core.store.records import RowDamaged, RowUnreadable, decode_post, post_key
 from bulletin.storage.sql.load_check import find_unreadable_rows
 from bulletin.storage.sql.tables import (
@@ -35,6 +36,7 @@ class PostSummary:
     :param page_url: the address with which the board's links begin, or empty.
     :param bug: what keeps this version from restoring all of a backup, if anything.
     :param dropped_rows: the names of the unreadable rows that a recovery has left out.
+    :param kept: the later changes that a restore has kept, or None if it had no later board.
     """
 
     posts: int
@@ -45,6 +47,7 @@ class PostSummary:
     page_url: str = attrs.field(default="", eq=False)
     bug: CommandFailure | RowUnreadable | None = None
     dropped_rows: tuple[str, ...] = ()
+    kept: MergeReport | None = attrs.field(default=None, eq=False)
 
 
 def summarise_posts(

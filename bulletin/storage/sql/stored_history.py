@@ -1,6 +1,6 @@
 """Reads the `History` of a server, a snapshot or a backup, for :func:`bulletin.core.log.lineage.compare`."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Any
 
@@ -8,7 +8,8 @@ import apsw
 import attrs
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.rows import PostRow
+from bulletin.core.board.rows import PostRow, Row
+from bulletin.core.board.state import BoardState
 from bulletin.core.log.interface import Entry, index_of
 from bulletin.core.log.lineage import ChainEnd, History
 from bulletin.core.store.records import SEQ_MAX, decode_head, decode_posts, post_key
@@ -34,11 +35,20 @@ def read_history(tables: apsw.Connection, committed: int | None) -> History:
 
 def read_server_history(tables: apsw.Connection, unapplied: Sequence[Entry] = ()) -> History:
     """Return the history of a server's tables, which hold only committed entries, and the log after them."""
+    if not unapplied:
+        return read_history(tables, last_entry(tables)[0])
+    board = load_state_machine(tables)
+    rows = [row for entry in unapplied for outcome in apply_entry(board, entry) for row in outcome.rows]
+    return history_after(tables, unapplied, board, rows)
+
+
+def history_after(
+    tables: apsw.Connection, unapplied: Sequence[Entry], board: BoardState, rows: Iterable[Row]
+) -> History:
+    """Like `read_server_history`, for a caller that has applied the entries to ``board``, which gave ``rows``."""
     applied = read_history(tables, last_entry(tables)[0])
     if not unapplied:
         return applied
-    board = load_state_machine(tables)
-    rows = (row for entry in unapplied for outcome in apply_entry(board, entry) for row in outcome.rows)
     chains = {(row.number, row.post.seq): row.post.chain for row in rows if isinstance(row, PostRow)}
     return attrs.evolve(
         applied,

@@ -1,7 +1,5 @@
 """Tests of the output and exit status of ``backup``, ``restore`` and ``rescue``."""
 
-import io
-import json
 import os
 import shutil
 import stat
@@ -13,20 +11,17 @@ from unittest import mock
 import apsw
 import attrs
 from twisted.internet.defer import Deferred, succeed
-from twisted.trial.unittest import TestCase
 
-from bulletin.cli.admin import Options, backup
+from bulletin.cli.admin import backup
 from bulletin.cli.admin.backup_status import read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.old_copies import say_old_copies
-from bulletin.cli.output import Console, Printer
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.gates import REVISION
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.reference.registration import ReferenceRecord
-from bulletin.i18n import Language
 from bulletin.monitoring.checks.backups import STATUS_FILE, check_backups
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.machine.topology import Machine, Topology
@@ -39,13 +34,13 @@ from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.storage.offline.offline_reader import find_server_directories
 from bulletin.storage.recovery.backup_directory import back_up_to
 from bulletin.storage.reference_state import ReferenceStore
+from tests.cli.admin.offline_case import OfflineCommandCase
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
 from tests.storage.recovery.written_servers import write_server
-from tests.support.tty_buffer import TtyBuffer
 
 
-class BackupCommandTests(TestCase):
+class BackupCommandTests(OfflineCommandCase):
     def setUp(self):
         self.data = Path(self.mktemp())
         disk = SqliteHarness.unsynced(self, self.data / "server2")
@@ -53,21 +48,6 @@ class BackupCommandTests(TestCase):
         disk.write(builder.persist([builder.channel("geral"), builder.post("geral", "oi")]), builder.apply())
         disk.stop()
         self.file = self.data / "board.backup"
-
-    def start(self, *words, as_json=True):
-        """Start a command, and return its job and a Deferred for the exit status."""
-        options = Options({})
-        options.parseOptions([*["--json"] * as_json, *map(str, words)])
-        self.out, self.err = io.BytesIO(), TtyBuffer()
-        show = Printer(Console(self.out, self.err), Language(), options["json"])
-        admin = Admin(options, show)
-        admin.startService()
-        return admin, admin.done
-
-    async def run_command(self, *words):
-        """Run a command, and return its exit status and the JSON objects that it printed."""
-        status = await self.start(*words)[1]
-        return status, [json.loads(line) for line in self.out.getvalue().splitlines()]
 
     async def test_copies_from_before_a_restore_are_named_but_rotating_backups_are_not(self):
         nightly, here = Path(self.mktemp()), ("--data", self.data)

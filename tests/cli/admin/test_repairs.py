@@ -38,6 +38,7 @@ from bulletin.core.errors import Code
 from bulletin.core.log.interface import position_of
 from bulletin.core.log.membership import Membership
 from bulletin.core.repairs.dropping import DISPOSABLE, LOG_CUT, ROWS_DROPPED
+from bulletin.core.repairs.merging import BACKUP_MERGED
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import decode_post, encode_row
 from bulletin.i18n import Language
@@ -233,7 +234,7 @@ class AcknowledgedCommandTests(RepairTestCase):
         await self.assert_refused("3.2 (set:banido)")
         last_resort = await self.admin(1, "backup", "--to", self.backups)
         await self.admin(0, "restore", "--yes", last_resort["file"])
-        self.assert_recovered(1)
+        self.assert_recovered(1, (BACKUP_MERGED, "", True))
 
     async def test_the_removal_of_a_push_subscription_is_not_cut(self):
         self.log(self.core.configure(SettingChange(PUSH, "ana", "💣", None)))

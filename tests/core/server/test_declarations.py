@@ -224,6 +224,7 @@ class DeclarationTests(SynchronousTestCase):
             (settings.TOPIC, {"reader": Reader.SELF}),
             (settings.PINNED, {"writer": Writer.OWNER}),
             (settings.PINNED, {"audit": Audit.VALUE}),
+            (settings.PINNED, {"merge": Merge.EITHER}),
         ):
             self.assertRaises(ValueError, attrs.evolve, settings.RULES[setting], **change)
 

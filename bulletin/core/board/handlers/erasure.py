@@ -6,12 +6,14 @@ posts misses none. Each further one deletes a batch of posts or, if it names non
 The user's name stays stored: it is part of the hash chain, and nobody else may inherit the inbox.
 """
 
-from collections.abc import Set as AbstractSet
+import sys
+from collections.abc import Iterable, Set as AbstractSet
 from heapq import nsmallest
 from typing import Any, Final
 
 from bulletin.core.board.access.audit_log import anonymize_entries, audit
 from bulletin.core.board.access.permissions import has_owner
+from bulletin.core.board.access.shares import count_items
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Access, CommandRule, Target, operator_only
@@ -88,19 +90,44 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         if not is_first_step:  # The scan that follows the first step needs the records, to count the posts.
             _erase_anonymous_posts(board, actor, nsmallest(BATCH_POSTS, anonymous))
         return Batch(0, has_more=True)
+    is_unfinished = _remove_values(board, actor, names, BATCH_SETTINGS)
+    return Batch(0, has_more=is_unfinished or _remove_accounts(settings, names))
+
+
+def erase_at_once(
+    board: BoardState, actor: Actor, names: AbstractSet[str], posts: Iterable[tuple[str, int]]
+) -> None:
+    """Take all steps of an erasure, however much they remove. This is for a board that is not running.
+
+    :param names: the users, with their bots.
+    :param posts: the stream and the ``seq`` of each post that has one of these names.
+    """
+    _lock_out(board, actor, names)
+    delete_posts(board, actor, posts)
+    _erase_anonymous_posts(board, actor, sorted(board.settings.anonymous.posts_of(names)))
+    is_unfinished = True
+    while is_unfinished:
+        is_unfinished = _remove_values(board, actor, names, sys.maxsize)
+        count_items(board.settings, actor)
+    _remove_accounts(board.settings, names)
+
+
+def _remove_values(board: BoardState, actor: Actor, names: AbstractSet[str], limit: int) -> bool:
+    """Remove up to ``limit`` settings, or else a batch of uploads. Return whether there were any."""
+    settings = board.settings
     anonymize_entries(settings, names)
     anonymize_reporters(settings, names)
     is_declared = actor.revision >= Gate.DECLARED_ERASURE
     reported_posts = _reported_posts(settings)
     is_unfinished = (
-        _remove_settings(settings, names, actor.revision)
+        _remove_settings(settings, names, actor.revision, limit)
         or (not is_declared and remove_reactions(settings, names))
         or _drop_uploads(board, names)
     )
     release_held_files(board, reported_posts - _reported_posts(settings))
     if is_declared:
         board.note_erasure(actor)
-    return Batch(0, has_more=is_unfinished or _remove_accounts(settings, names))
+    return is_unfinished
 
 
 def _reported_posts(settings: BoardSettings) -> set[tuple[str, int]]:
@@ -134,7 +161,7 @@ def _lock_out(board: BoardState, actor: Actor, names: AbstractSet[str]) -> None:
             settings.set(OWNER_ERASED, channel, "", True)
 
 
-def _remove_settings(settings: BoardSettings, names: AbstractSet[str], revision: int) -> bool:
+def _remove_settings(settings: BoardSettings, names: AbstractSet[str], revision: int, limit: int) -> bool:
     found = (
         address
         for setting, rule in DECLARED
@@ -143,7 +170,7 @@ def _remove_settings(settings: BoardSettings, names: AbstractSet[str], revision:
         and (revision >= Gate.DECLARED_ERASURE or personal.place in (Place.SUBJECT, Place.KEY))
         for address in values_naming(settings, setting, personal.place, names)
     )
-    batch = nsmallest(BATCH_SETTINGS, found)
+    batch = nsmallest(limit, found)
     for address in batch:
         settings.set(*address, None)
     return bool(batch)

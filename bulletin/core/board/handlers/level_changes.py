@@ -34,16 +34,21 @@ class NewLevel(Payload):
         return new
 
 
-def _raise_level(board: BoardState, actor: Actor, _command: Command, new: NewLevel) -> None:
-    if board.level < _RECEIPTS_LEVEL <= new.level:
+def raise_level(board: BoardState, actor: Actor, level: int) -> None:
+    """Convert the settings to a level, unless the board already has it or a higher one."""
+    if board.level < _RECEIPTS_LEVEL <= level:
         update_receipts(board, board.settings.by_subject(ANNOUNCEMENTS))
-    if REVISION_OF_LEVEL[board.level] < Gate.BOTS_FOLLOW_OWNERS <= REVISION_OF_LEVEL[new.level]:
+    if REVISION_OF_LEVEL[board.level] < Gate.BOTS_FOLLOW_OWNERS <= REVISION_OF_LEVEL[level]:
         enforce_at_upgrade(board, actor)
-    if board.level < RECORDED_FROM_LEVEL <= new.level:
+    if board.level < RECORDED_FROM_LEVEL <= level:
         record_current_staff(board)
-    if board.level < _SAVED_POSTS_LEVEL <= new.level:
+    if board.level < _SAVED_POSTS_LEVEL <= level:
         save_marked_posts(board)
-    board.level = max(board.level, new.level)
+    board.level = max(board.level, level)
+
+
+def _raise_level(board: BoardState, actor: Actor, _command: Command, new: NewLevel) -> None:
+    raise_level(board, actor, new.level)
 
 
 RAISE_LEVEL: Final = CommandRule(

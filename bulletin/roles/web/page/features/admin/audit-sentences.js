@@ -127,6 +127,7 @@ export const say = sentenceTable({
   "sem_limite.off": "{by} ended the exemption of {whom} from the rate limit",
   "comandos_cortados": "{by} cut the replicated log at {which}; dropped commands: {value}",
   "linhas_descartadas": "{by} dropped unreadable values of the setting {which}: {value}",
+  "restaurado": "{by} restored a backup, and kept the later removals, deletions and restrictions",
   "exportar": "{by} exported the posts of {whom}",
   "eliminado": "{by} erased an account",
   "apagar_recentes.off": "{by} deleted the reactions by {whom} of the last 24 hours",

@@ -1,0 +1,335 @@
+"""The rules by which a restore keeps the later board's restrictions, with an example for each."""
+
+from unittest.mock import patch
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.access.permissions import has_owner, is_managed_by_everybody
+from bulletin.core.board.settings import (
+    AUDIT_LOG,
+    BLOCKED,
+    GUEST,
+    IDENTITY_OWNER,
+    JOIN_LINK,
+    KEEP_POSTS,
+    PASSWORD as VERIFIER,
+    ROLE,
+    TOKEN,
+    TRASHED,
+    WEBHOOK,
+)
+from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
+from bulletin.core.repairs.merging import BACKUP_MERGED
+from bulletin.core.server.auth.passwords import SCRYPT
+from bulletin.i18n import UserError
+from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard
+from tests.generated.merging import Backups
+from tests.generated.script import ANSWER, POLL, QUESTION, founding, key
+from tests.support.id_tokens import PROVIDER
+
+
+class RestoreCase(SynchronousTestCase):
+    """Root is the administrator. Ana owns the channels "geral" and "forum", where Bia and Caio have posted."""
+
+    level = NEWEST_LEVEL
+
+    def setUp(self):
+        self.board = CheckedBoard(level=self.level)
+        founding(self.board)
+        self.do, self.set = self.board.do, self.board.set
+        self.backups = Backups(self.board)
+        self.addCleanup(self.backups.close)
+
+    def back_up(self):
+        self.file = self.backups.make()
+
+    def restore(self):
+        return self.backups.check_merge(self.file)
+
+    def bring_back(self, *names, over=None):
+        return self.backups.restore(self.file, *names, over=over)
+
+    def create_private(self, channel, *members):
+        self.do("ana", "channel", channel=channel, private=True)
+        for user in members:
+            self.set("ana", "papel", "membro", channel=channel, which=user)
+        self.do("ana", "publish", channel=channel, message="segredo")
+
+    def create_space(self, name, *members):
+        self.create_private(name, *members)
+        self.set("ana", "espaco", name, channel=name)
+
+    def assert_kept(self, restored, **expected):
+        """Check the whole report. A kind has its names, or its count."""
+        report = restored.kept
+        found = {
+            kind.value: sorted(report.names[kind]) if isinstance(expected.get(kind), list) else count
+            for kind, count in report.counts.items()
+        }
+        self.assertEqual(found, expected)
+
+
+class PeopleTests(RestoreCase):
+    def test_later_posts_and_grants_are_lost_and_nothing_else_changes(self):
+        self.back_up()
+        self.board.register("eva")
+        self.set("ana", "papel", "moderador", channel="forum", which="bia")
+        self.do("eva", "publish", channel="geral", message="oi")
+        restored = self.restore()
+        self.assert_kept(restored)
+        self.assertFalse(restored.state.has_user("eva"))
+        _, entry = max(restored.settings.get_all(AUDIT_LOG).items())
+        self.assertEqual(entry[1:], ("", BACKUP_MERGED, "", "", True))
+
+    def test_removal_guest_mute_block_and_policy_stay(self):
+        self.create_private("diretoria", "bia", "caio")
+        self.back_up()
+        self.set("root", "politica", "convite")
+        self.set("root", "banido", which="bia")
+        self.set("root", "visitante", which="caio")
+        self.set("ana", "silenciado", 600, channel="diretoria", which="caio")
+        self.set("ana", "bloqueado", which="caio")
+        self.assert_kept(
+            self.restore(), removed=["bia"], guests=["caio"], mutes=["caio"], blocks=[], settings=["politica"]
+        )
+
+    def test_lifted_restrictions_return_with_the_backup(self):
+        self.set("root", "banido", which="bia")
+        self.back_up()
+        self.set("root", "banido", None, which="bia")
+        self.assertTrue(self.restore().settings.users.is_banned("bia"))
+
+    def test_changed_new_and_removed_passwords_lock_their_accounts(self):
+        self.back_up()
+        self.do("bia", "login", password=PASSWORD, new_password="outro segredo")
+        self.board.register("davi")
+        self.set("root", "senha", None, which="caio")
+        self.assert_kept(self.restore(), locked=["bia", "caio", "davi"], logins=["bia", "caio"])
+
+    def test_stronger_verifier_of_the_same_password_locks_nobody(self):
+        with patch("bulletin.core.server.auth.login.ARGON2ID", SCRYPT):
+            self.board.register("eva")
+        self.back_up()
+        self.board.register("eva")
+        restored = self.bring_back()
+        self.assertEqual(
+            restored.settings.get(VERIFIER, "eva"), self.board.state.settings.get(VERIFIER, "eva")
+        )
+        self.assertFalse(restored.settings.get(VERIFIER, "eva").startswith(SCRYPT))
+        self.assert_kept(restored)
+
+    def test_changed_address_is_dropped_and_an_unsubscription_stays(self):
+        def confirm(user, address):
+            self.do(user, "set_email", email=address, password=PASSWORD)
+            self.do(user, "confirm_email", code=self.board.cluster.mail_gateway.take()[-1].content.code)
+
+        self.set("root", "pagina", "https://board.invalid")
+        self.do(OPERATOR, "mail_set", on=True, times="07:00", zone="UTC")
+        for user in "ana", "bia", "caio":
+            confirm(user, f"{user}@school.invalid")
+        self.back_up()
+        self.board.jump_clock(3600)
+        confirm("ana", "other@school.invalid")
+        self.do("bia", "email_options", summaries=False)
+        emails = map(self.restore().settings.mail.email_of, ("ana", "bia", "caio"))
+        self.assertEqual(
+            [(each.address, each.summaries) for each in emails],
+            [("", False), ("bia@school.invalid", False), ("caio@school.invalid", True)],
+        )
+
+    def test_identity_of_somebody_who_joined_and_was_removed_stays_refused(self):
+        self.back_up()
+        self.do(OPERATOR, "sso_set", **PROVIDER)
+        self.board.jump_clock(0)  # The server fetches the provider's keys.
+        for user in "gil", "hugo":
+            self.do(user, "sso_login", **self.board.id_token(user), create=True)
+        self.set("root", "banido", which="hugo")
+        self.assertEqual([*self.restore().settings.get_all(IDENTITY_OWNER).values()], ["hugo"])
+
+    def test_name_of_somebody_who_joined_and_was_removed_is_reserved(self):
+        self.back_up()
+        self.board.register("eva", "gil")
+        self.set("root", "banido", which="eva")
+        self.board.erase("gil")
+        users = self.restore().settings.users
+        self.assertTrue(users.is_banned("eva") and users.has_password("eva") and users.is_erased("gil"))
+
+    def test_erasure_covers_the_posts_in_a_channel_that_was_deleted_first(self):
+        self.back_up()
+        self.set("ana", "removido", channel="forum")
+        self.board.erase("caio")
+        restored = self.restore()
+        self.assertEqual([*restored.texts()], [("forum", QUESTION)])
+        self.assert_kept(restored, erased=["caio"], trashed=["forum"])
+
+    def test_handover_leaves_a_channel_to_the_administrators(self):
+        self.back_up()
+        self.set("ana", "papel", "dono", channel="forum", which="bia")
+        self.set("ana", "papel", None, channel="forum", which="ana")
+        restored = self.restore()
+        self.assertFalse(has_owner(restored.settings, "forum"))
+        self.assertFalse(is_managed_by_everybody(restored.settings, "forum"))
+        self.assert_kept(restored, roles=["ana"], ownerless=["forum"])
+
+    def test_handover_of_the_board_is_reported(self):
+        self.back_up()
+        self.set("root", "administrador", which="ana")
+        self.set("ana", "administrador", None, which="root")
+        self.assertTrue(self.restore().kept.lost_all_administrators)
+
+    def test_link_ends_if_each_board_allows_it_for_another_reason(self):
+        self.create_space("turma")
+        self.set("ana", "papel", "moderador", channel="turma", which="bia")
+        self.do("bia", "create_link", kind="join", space="turma", key=key("turma"))
+        self.back_up()
+        self.set("root", "administrador", which="bia")
+        self.set("ana", "papel", None, channel="turma", which="bia")
+        self.assertTrue(self.board.state.settings.get_all(JOIN_LINK, "turma"))
+        self.assertFalse(self.restore().settings.get_all(JOIN_LINK, "turma"))
+
+
+class ChannelTests(RestoreCase):
+    def test_deleted_and_edited_posts_stay_so(self):
+        self.back_up()
+        self.do("bia", "delete", channel="forum", seq=QUESTION)
+        self.do("caio", "edit", channel="forum", seq=ANSWER, message="Hoje")
+        restored = self.restore()
+        self.assert_kept(restored, deleted_posts=["forum"], edited_posts=["forum"])
+        self.assertEqual([*(restored.directory / "files").rglob("*/*")], [])
+
+    def test_expired_posts_stay_so(self):
+        self.back_up()
+        self.set("ana", "guardar_posts", 1, channel="forum")
+        self.board.jump_clock(0)
+        restored = self.restore()
+        self.assertEqual([*restored.texts()], [("forum", POLL)])
+        self.assert_kept(restored, expired_posts=2, retention=["forum"])
+
+    def test_closed_report_does_not_return_its_copy_of_the_post(self):
+        self.do("bia", "report", channel="forum", seq=ANSWER)
+        self.back_up()
+        [report] = self.board.state.settings.reports.by_id
+        self.do("ana", "close_report", report=report, delete=True)
+        self.assert_kept(self.restore(), closed_reports=1, deleted_posts=1)
+
+    def test_deleted_space_returns_into_the_trash_without_webhooks_and_links(self):
+        self.create_space("turma", "bia", "caio")
+        self.do("ana", "create_webhook", channel="turma", name="alerta", key=key("alerta"))
+        self.do("ana", "create_link", kind="join", space="turma", key=key("turma"))
+        self.back_up()
+        self.set("ana", "removido", channel="turma")
+        self.set("root", "banido", which="caio")
+        restored = self.restore()
+        settings = restored.settings
+        self.assertEqual(restored.texts()["turma", 1], "segredo")
+        self.assertEqual(settings.get_all(ROLE, "turma"), {"ana": "dono", "bia": "membro"})
+        self.assertTrue(settings.get(TRASHED, "turma").by_administrator)
+        self.assertFalse(settings.get_all(WEBHOOK, "turma") or settings.get_all(JOIN_LINK, "turma"))
+
+    def test_recreated_and_moved_channels_return_into_the_trash(self):
+        self.create_space("turma", "bia")
+        for channel in "recriado", "movido":
+            self.create_private(channel, "bia")
+        self.back_up()
+        self.set("ana", "removido", channel="recriado")
+        self.do("bia", "channel", channel="recriado")
+        self.do(
+            "ana", "publish", channel="recriado", message="Bia's channel now has no record of its creation"
+        )
+        self.set("ana", "espaco", "turma", channel="movido")
+        restored = self.restore()
+        self.assert_kept(restored, trashed=["movido", "recriado"])
+        self.assertEqual(restored.texts()["recriado", 1], "segredo")
+
+    def test_trashed_channel_is_private_after_its_restoration_if_either_board_has_it_so(self):
+        self.create_private("diretoria")
+        self.back_up()
+        self.set("ana", "privado", None, channel="diretoria")
+        for channel in "diretoria", "forum":
+            self.do("ana", "trash", channel=channel)
+        marks = self.restore().settings.by_subject(TRASHED)
+        self.assertEqual(
+            {name: marks[name][""].was_private for name in marks}, {"diretoria": True, "forum": False}
+        )
+
+    def test_abandoned_group_stays_deleted(self):
+        group = self.do("ana", "group", members=["bia", "caio"])["channel"]
+        self.do("bia", "publish", channel=group, message="oi")
+        self.back_up()
+        for user in "ana", "bia", "caio":
+            self.set(user, "papel", None, channel=group, which=user)
+        self.assertFalse(self.restore().state.has_channel(group))
+
+
+class BringBackTests(RestoreCase):
+    def test_person_returns_with_bots_posts_and_roles_even_in_a_second_restore(self):
+        self.create_private("diretoria", "bia", "caio")
+        self.do("bia", "add_bot", name="robo", key=key("robo"))
+        self.do("robo", "publish", channel="geral", message="bip")
+        self.back_up()
+        verifier = self.board.state.settings.get(VERIFIER, "bia")
+        self.board.erase("bia")
+        self.set("root", "banido", which="caio")
+        for over in None, self.restore().directory:
+            restored = self.bring_back("bia", over=over)
+            settings = restored.settings
+            self.assertLessEqual({("forum", QUESTION), ("geral", 1)}, restored.texts().keys())
+            self.assertEqual(settings.get(VERIFIER, "bia"), verifier)
+            self.assertTrue(settings.get_all(TOKEN, "bia") and settings.get_all(TOKEN, "robo"))
+            self.assertEqual(settings.get_all(ROLE, "diretoria"), {"ana": "dono", "bia": "membro"})
+            self.assert_kept(restored, removed=["caio"])
+
+    def test_person_stays_blocked_and_her_invitation_stays_ended(self):
+        self.set("root", "administrador", which="bia")
+        self.do("bia", "create_link", kind="invite", key=key("convite"))
+        self.back_up()
+        self.set("ana", "bloqueado", which="bia")
+        self.set("root", "banido", which="bia")
+        restored = self.bring_back("bia")
+        self.assertTrue(restored.settings.get(BLOCKED, "ana", "bia"))
+        self.assert_kept(restored, blocks=1, links=1)
+
+    def test_channel_returns_with_its_posts_and_limits_but_readmits_nobody(self):
+        for user in "bia", "caio":
+            self.set("ana", "papel", "dono", channel="forum", which=user)
+            self.do(user, "create_webhook", channel="forum", name=f"de-{user}", key=key(user))
+        self.back_up()
+        self.board.erase("bia")
+        self.set("ana", "papel", None, channel="forum", which="caio")
+        self.do("ana", "delete", channel="forum", seq=POLL)
+        self.set("ana", "guardar_posts", 1, channel="forum")
+        self.board.jump_clock(0)
+        restored = self.bring_back("forum")
+        settings = restored.settings
+        self.assertEqual([*restored.texts()], [("forum", ANSWER), ("forum", POLL)])
+        self.assertEqual(settings.get_all(ROLE, "forum"), {"ana": "dono", "caio": "dono"})
+        self.assertEqual([each.name for each in settings.get_all(WEBHOOK, "forum").values()], ["de-caio"])
+        self.assertIsNone(settings.get(KEEP_POSTS, "forum"))
+
+    def test_space_is_found_by_its_title_and_returns_without_its_ended_link(self):
+        self.create_space("turma", "bia")
+        self.set("ana", "titulo_espaco", "Turma 6A", channel="turma")
+        self.do("ana", "create_link", kind="join", space="turma", key=key("turma"))
+        self.back_up()
+        self.set("ana", "removido", channel="turma")
+        restored = self.bring_back("Turma 6A")
+        self.assertEqual(restored.settings.roles.role_in("turma", "bia"), "membro")
+        self.assert_kept(restored, links=["turma"])
+
+    def test_name_that_the_backup_lacks_is_refused(self):
+        self.back_up()
+        self.board.register("eva")
+        self.assertRaises(UserError, self.bring_back, "eva")
+
+
+class UpgradedBoardTests(RestoreCase):
+    level = SERVED_LEVEL
+
+    def test_backup_is_raised_to_the_later_level_and_no_further(self):
+        self.back_up()
+        self.set("root", "politica", "convite")
+        self.set("root", "visitante", which="bia")
+        self.assertEqual(self.restore().state.level, SERVED_LEVEL)
+        self.board.restart(NEWEST_LEVEL)
+        restored = self.restore()
+        self.assertEqual((restored.state.level, restored.settings.get(GUEST, "bia")), (NEWEST_LEVEL, True))
