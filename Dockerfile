@@ -21,8 +21,8 @@ LABEL org.opencontainers.image.title="BulletInBoard" \
       org.opencontainers.image.description="A distributed bulletin board: replicated by Raft, spoken to through any ZeroMQ socket" \
       org.opencontainers.image.documentation="docs/operating/docker.md"
 COPY --from=build /opt/bulletin /opt/bulletin
-# The user owns only the data directory. A new volume inherits its owner and mode.
-RUN install -d -o 10001 -g 10001 -m 0700 /var/lib/bulletin
+# The user owns only the directories of the data and the keys. A new volume inherits their owner and mode.
+RUN install -d -o 10001 -g 10001 -m 0700 /var/lib/bulletin /var/lib/bulletin-keys
 ENV PATH=/opt/bulletin/bin:$PATH \
     LANG=C.UTF-8 \
     PYTHONDONTWRITEBYTECODE=1 \

@@ -27,34 +27,45 @@ x-role: &role
     retries: 15  # outlasts a restart or a takeover of the voters, since "up" fails while the broker is unhealthy
     start_period: 5m  # a server takes over a minute to load five years of a university
 
+# Only a container that mounts the volume "keys" can join the board. The first one to start creates the keys.
+x-role-with-keys: &role_with_keys
+  <<: *role
+  entrypoint:
+    - sh
+    - -ec
+    - |
+      keys=/var/lib/bulletin-keys/internal-keys
+      [ -e $$keys ] || bulletin keys --internal $$keys > /dev/null
+      exec twistd -n --pidfile= "$$@"
+    - sh
+  environment: &keys_variable
+    BULLETIN_KEYS: ${BULLETIN_KEYS:-/var/lib/bulletin-keys/internal-keys}
+  volumes: [&keys_volume "keys:/var/lib/bulletin-keys"]
+
 services:
   broker:
-    <<: *role
+    <<: *role_with_keys
     build: .
     pull_policy: missing
     command: ["bulletin-broker", "--clients", "tcp://*:5555", "--servers", "tcp://*:5556", "--http", "*:8080"]
-    environment: &no_keys
-      BULLETIN_KEYS: none  # the ports between the roles are not published
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5555:5555"]
     networks: [clients, servers]
 
   proxy:
-    <<: *role
+    <<: *role_with_keys
     command: ["bulletin-proxy", "--publishers", "tcp://*:5557", "--subscribers", "tcp://*:5558", "--http", "*:8080"]
-    environment: *no_keys
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5558:5558"]
     networks: [clients, servers]
 
   referencia:
-    <<: *role
+    <<: *role_with_keys
     command: ["bulletin-reference", "--listen", "tcp://*:5560", "--data", "/var/lib/bulletin", "--http", "*:8080"]
-    environment: *no_keys
-    volumes: ["referencia:/var/lib/bulletin"]
+    volumes: ["referencia:/var/lib/bulletin", *keys_volume]
     networks: [servers]
 
   # Each replica claims a free directory in the volume, and runs the server of that name.
   servidor:
-    <<: *role
+    <<: *role_with_keys
     command:
       - bulletin-server
       - --data-pool=/var/lib/bulletin
@@ -67,7 +78,7 @@ services:
       - --push-relay=push:5554
       - --http=*:8080
     environment:
-      <<: *no_keys
+      <<: *keys_variable
       BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
       # Unless this is a loopback address, the board is closed until its setup.
       BULLETIN_REACHED_AT: ${BULLETIN_ADDRESS:-${BULLETIN_PUBLISH:-127.0.0.1}}
@@ -82,7 +93,7 @@ services:
       BULLETIN_TRACE: ${BULLETIN_TRACE:-}
       BULLETIN_PREFIX: docker compose exec servidor  # prefix for the commands that messages suggest
     deploy: {replicas: 3}
-    volumes: ["servidor:/var/lib/bulletin"]
+    volumes: ["servidor:/var/lib/bulletin", *keys_volume]
     networks: [servers]
     # A stopped container's name doesn't resolve, so make DNS lookups fail fast.
     dns_opt: ["timeout:1", "attempts:1"]
@@ -123,11 +134,13 @@ services:
       - --reference=tcp://referencia:5560
       - --http=*:8080
     environment:
+      <<: *keys_variable
       BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
       BULLETIN_HOSTNAMES: ${BULLETIN_HOSTNAMES:-}
       BULLETIN_FILE_CACHE: ${BULLETIN_FILE_CACHE:-}
       BULLETIN_NO_PREVIEWS: ${BULLETIN_NO_PREVIEWS:-}
       BULLETIN_SSO_SECRET: ${BULLETIN_SSO_SECRET:-}
+    volumes: ["keys:/var/lib/bulletin-keys:ro"]  # for the status page, which asks the reference
     tmpfs: ["/tmp:mode=1777,size=256m"]  # for uploads without Content-Length
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5559:5559"]
     networks: [clients, servers]
@@ -251,6 +264,7 @@ networks:
     internal: true
 
 volumes:
+  keys:
   referencia:
   servidor:
   cliente:

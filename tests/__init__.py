@@ -1,13 +1,21 @@
 """All tests. `tests.quick` and `tests.slow` divide them."""
 
+import atexit
 import gc
 import os
 import sys
 from importlib import import_module
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 # A worker keeps thousands of test modules' objects alive, which the default threshold would scan too often.
 gc.set_threshold(100_000, 50, 50)
+
+# Roles keep their keys in XDG_STATE_HOME, which must not be the developer's. Subprocesses inherit the folder.
+if "TEST_STATE_HOME" not in os.environ:
+    _state_home = TemporaryDirectory(prefix="bulletin-state-")
+    atexit.register(_state_home.cleanup)
+    os.environ["TEST_STATE_HOME"] = os.environ["XDG_STATE_HOME"] = _state_home.name
 
 # Scenarios and benchmarks import this package too, without trial.
 if trial := sys.modules.get("twisted.trial._synctest"):

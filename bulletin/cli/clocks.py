@@ -67,12 +67,12 @@ def default_reference(client: CommandRunner) -> str:
 
 
 def local_keys(reference: str) -> CurveKeys | None:
-    """Return the keys of the board that ``bulletin start`` runs at this endpoint, if they can be found."""
+    """Return the keys of the board that runs on this machine at this endpoint, if they can be found."""
     if sys.platform != "linux" or not is_loopback(reference):
         return None
     from bulletin.roles.supervisor.local_keys import find_local_keys  # noqa: PLC0415 - needs Linux
 
-    return find_local_keys(int(reference.rpartition(":")[2]))
+    return find_local_keys(reference)
 
 
 @command(
@@ -89,7 +89,10 @@ def local_keys(reference: str) -> CurveKeys | None:
             port=5560,
         ),
         attrs.evolve(
-            KEYS, doc=N_("the board's key file; by default that of the board that runs in this directory")
+            KEYS,
+            doc=N_(
+                "the board's key file; by default that of your own services, or of the board that runs in this directory"
+            ),
         ),
         Option("once", FLAG, N_("print the table once, even in a terminal")),
         Option("watch", FLAG, N_("refresh every second, even without a terminal")),
@@ -134,8 +137,8 @@ async def clocks(
     if connection.has_wrong_key:
         show.notice(
             N_(
-                "The reference service needs the board's keys. Run this command next to its data directory, or "
-                "add --keys with the file 'keys' or 'internal-keys' in there."
+                "The reference service needs the board's keys. Run this command as the board's Unix user, next "
+                "to its data directory, or add --keys with its file 'keys' or 'internal-keys'."
             )
         )
     else:

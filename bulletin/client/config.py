@@ -8,7 +8,7 @@ user of each board.
 
 import json
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
@@ -21,25 +21,9 @@ from bulletin.core.limits import TOKEN_RENEWAL_INTERVAL_SECONDS
 from bulletin.i18n import UserError
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.option_types import Option
-from bulletin.runtime.private_files import replace_private
-from bulletin.system import SYSTEM
+from bulletin.runtime.private_files import config_folder, replace_private, state_folder
 
 SAVED_OPTIONS: Final = ("broker", "board-key", "user")
-
-
-def _client_folder(environment: Mapping[str, str], xdg_variable: str, default: Callable[[], Path]) -> Path:
-    """Return the client's folder in a base directory. It may not exist yet.
-
-    :param xdg_variable: the variable that overrides the base directory on any system, if its path is absolute.
-    :param default: returns the system's base directory.
-    """
-    base = Path(environment.get(xdg_variable, ""))
-    return (base if base.is_absolute() else default()) / "bulletin"
-
-
-def state_folder(environment: Mapping[str, str]) -> Path:
-    """Return the folder for tokens and for the chat session's files."""
-    return _client_folder(environment, "XDG_STATE_HOME", SYSTEM.state_home)
 
 
 def account_key(user: str, brokers: Iterable[str]) -> str:
@@ -87,7 +71,7 @@ class Config:
 
     def __init__(self, environment: Mapping[str, str]) -> None:
         self._environment = environment
-        self.path = _client_folder(environment, "XDG_CONFIG_HOME", SYSTEM.config_home) / "board.json"
+        self.path = config_folder(environment) / "board.json"
 
     def load(self) -> dict[str, Any]:
         """Return the contents of ``board.json``, which are empty if the file doesn't exist."""

@@ -12,7 +12,6 @@ from twisted.internet.task import LoopingCall, deferLater
 
 from bulletin.client.activity import Activity
 from bulletin.client.broker_pool import SWITCH_WARNING, BrokerPool
-from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
 from bulletin.client.request_window import RequestWindow, UploadWindow
 from bulletin.client.web.address import is_web_address
@@ -36,6 +35,7 @@ from bulletin.core.wire.publications import (
     topic_of,
 )
 from bulletin.i18n import UserError
+from bulletin.runtime.private_files import state_folder
 from bulletin.transport.curve import encrypted_endpoint
 from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_loopback, is_port_above
 

@@ -17,7 +17,8 @@ from bulletin.roles.machine.topology_file import watch_topology
 from bulletin.roles.reference_relay import ReferenceRelay
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.key_options import KEYS, announce_missing_keys, check_internal_port
+from bulletin.runtime.exposure import announce, uses_keys
+from bulletin.runtime.key_options import KEYS, protect_internal_port
 from bulletin.runtime.option_types import DIRECTORY, Option
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.process import Process, make_process_service
@@ -65,7 +66,7 @@ class Options(ProgramOptions):
     )
 
     def check(self) -> None:
-        check_internal_port(self, "listen")
+        protect_internal_port(self, "listen")
 
 
 class Reference(Role):
@@ -221,5 +222,6 @@ class Reference(Role):
 
 def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-reference``."""
-    announce_missing_keys(options, "listen")
+    if options["keys"] is not None:
+        announce(uses_keys(options["keys"]), options["listen"])
     return make_process_service(Reference(options), options)

@@ -1,16 +1,17 @@
-"""Tells the servers what other machines can do, so that they close the board until its setup, and ``doctor`` warns.
+"""Lets a role tell the other programs on its machine who can reach it.
 
-A server that connects over loopback can't see where else the other roles listen. So an exposed role binds an
-abstract socket, which is named after the internal port that the servers connect to.
+A server that connects over loopback can't see where else the other roles listen, but must close an exposed
+board until its setup. Likewise, ``clocks`` can't see which key file the reference uses. So a role announces
+such a fact with an abstract socket, which is named after the fact and the role's internal port.
 """
 
 import errno
 import socket
 from collections.abc import Iterable, Mapping
-from enum import Enum
 from typing import Any, Final
 
 from bulletin.runtime.option_types import Option, OptionType
+from bulletin.transport.curve import CurveKeys
 from bulletin.transport.endpoints import is_loopback, is_loopback_host, is_on_network, is_wildcard
 
 REACHED_AT: Final = Option(
@@ -21,12 +22,8 @@ REACHED_AT: Final = Option(
 )
 
 
-class Exposure(Enum):
-    """The kinds of access that other machines have to a board."""
-
-    USE = "exposed"
-    JOIN = "keyless"
-
+EXPOSED: Final = "exposed"
+"""The fact that other machines can use the board."""
 
 _announcements: Final[list[socket.socket]] = []
 """They last as long as the process."""
@@ -44,9 +41,14 @@ def is_behind_proxy(options: Mapping[str, Any]) -> bool:
     return bool(options.get("address") or options.get("hostnames"))
 
 
-def announce_exposure(exposure: Exposure, internal_endpoints: Iterable[str]) -> None:
-    """Tell the servers that connect to these endpoints over loopback that their board is exposed."""
-    for name in _socket_names(exposure, internal_endpoints):
+def uses_keys(keys: CurveKeys) -> str:
+    """Return the fact that a port admits only programs with these keys. It reveals only the public key."""
+    return f"keys-{keys.public.decode()}"
+
+
+def announce(fact: str, internal_endpoints: Iterable[str]) -> None:
+    """Tell a fact to the programs that connect to these endpoints over loopback."""
+    for name in _socket_names(fact, internal_endpoints):
         announcement = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         try:
             announcement.bind(name)
@@ -58,12 +60,12 @@ def announce_exposure(exposure: Exposure, internal_endpoints: Iterable[str]) -> 
             _announcements.append(announcement)
 
 
-def is_exposure_announced(exposure: Exposure, internal_endpoints: Iterable[str]) -> bool:
-    """Return whether an exposed role on this machine serves the board of these endpoints."""
+def is_announced(fact: str, internal_endpoints: Iterable[str]) -> bool:
+    """Return whether a role on this machine has announced a fact for one of these endpoints."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as probe:
-        return any(probe.connect_ex(name) == 0 for name in _socket_names(exposure, internal_endpoints))
+        return any(probe.connect_ex(name) == 0 for name in _socket_names(fact, internal_endpoints))
 
 
-def _socket_names(exposure: Exposure, endpoints: Iterable[str]) -> list[str]:
+def _socket_names(fact: str, endpoints: Iterable[str]) -> list[str]:
     local = (each for each in endpoints if is_loopback(each) or is_wildcard(each))
-    return [f"\0bulletin-{exposure.value}:{each.rpartition(':')[2]}" for each in local]
+    return [f"\0bulletin-{fact}:{each.rpartition(':')[2]}" for each in local]

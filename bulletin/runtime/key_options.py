@@ -1,17 +1,21 @@
 """The encryption options, and the key file in the format of :mod:`zmq.auth.certs`."""
 
+import os
 import re
+import stat
 from contextlib import suppress
 from pathlib import Path
 from typing import ClassVar, Final
 
+import attrs
+
 from bulletin import invocation
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.exposure import Exposure, announce_exposure, is_exposed
+from bulletin.runtime.exposure import EXPOSED, announce, is_exposed
 from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType
 from bulletin.runtime.options import ProgramOptions
-from bulletin.runtime.private_files import replace_private
+from bulletin.runtime.private_files import create_private, replace_private, state_folder
 from bulletin.system import SYSTEM
 from bulletin.transport.curve import (
     INTERNAL_MARK,
@@ -38,6 +42,9 @@ secret-key = "{secret}"
 NO_KEYS: Final = "none"
 """The value of ``--keys`` with which an operator accepts unprotected internal ports."""
 
+INTERNAL_KEYS_FILE: Final = "internal-keys"
+"""The name of a key file that is created unasked. Its keys protect only the internal ports."""
+
 
 def create_key_file(file: Path, *, is_internal: bool = False) -> CurveKeys:
     """Generate a key pair and write it to a file that only its owner can read."""
@@ -52,9 +59,27 @@ def create_key_file(file: Path, *, is_internal: bool = False) -> CurveKeys:
 def write_key_file(keys: CurveKeys) -> None:
     """Write a key pair to its file, which only its owner can read."""
     assert keys.file is not None
+    replace_private(keys.file, _format_key_file(keys))
+
+
+def _format_key_file(keys: CurveKeys) -> bytes:
     assert keys.secret is not None
     text = _KEY_FILE_TEMPLATE.format(public=keys.public.decode(), secret=keys.secret.decode())
-    replace_private(keys.file, (f"{text}{INTERNAL_MARK}\n" if keys.is_internal else text).encode())
+    return (f"{text}{INTERNAL_MARK}\n" if keys.is_internal else text).encode()
+
+
+def ensure_internal_keys(file: Path) -> CurveKeys:
+    """Read a key file, after creating it with internal keys if it is missing.
+
+    Processes that do this at the same time all get the same keys.
+
+    :raises OSError: the file cannot be created.
+    """
+    if not file.exists():
+        file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        with suppress(FileExistsError):  # another process was faster
+            create_private(file, _format_key_file(attrs.evolve(generate_keys(), is_internal=True)))
+    return read_key_file(file)
 
 
 def read_key_file(file: Path) -> CurveKeys:
@@ -95,7 +120,8 @@ KEYS: Final = Option(
     "keys",
     OptionType(lambda text: None if text == NO_KEYS else read_key_file(FILE.parse(text)), path=True),
     "the board's key file, created by the 'keys' command; encrypts connections and admits only services "
-    f"with the same keys. With '{NO_KEYS}', any program that reaches the board's internal ports can join it",
+    f"with the same keys. By default, this Unix user's services share ~/.local/state/bulletin/{INTERNAL_KEYS_FILE}, "
+    f"which encrypts no client port. With '{NO_KEYS}', any program that reaches the board's internal ports can join it",
 )
 """The ``--keys`` option of the board's roles, which need the secret key."""
 
@@ -112,8 +138,32 @@ BOARD_KEY: Final = Option(
 ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "accept only encrypted client connections")
 
 
-def check_internal_port(options: ProgramOptions, name: str) -> None:
-    """Refuse to open a port for the board's roles to a network, unless ``--keys`` was decided.
+def use_default_keys(options: ProgramOptions) -> None:
+    """Unless ``--keys`` was given, use the keys that all roles of this Unix user share."""
+    if "keys" in options.explicit:
+        return
+    file = state_folder(os.environ) / INTERNAL_KEYS_FILE
+    try:
+        keys, status = ensure_internal_keys(file), file.stat()
+    except OSError as error:
+        raise UsageError(
+            "cannot create the key file {file}: {why}. Set XDG_STATE_HOME to a directory that this user can "
+            "write, or give every service --keys FILE",
+            file=file,
+            why=error.strerror,
+        ) from None
+    # Nobody chose this file. In a home such as /tmp, another user may have put it there.
+    if status.st_uid != os.geteuid() or status.st_mode & stat.S_IRWXG:
+        raise UsageError(
+            "another user owns {file}, or may read it. Delete it, and restart every service. To use it "
+            "anyway, give it as --keys",
+            file=file,
+        )
+    options["keys"] = keys
+
+
+def protect_internal_port(options: ProgramOptions, name: str) -> None:
+    """Choose the keys of a port for the board's roles. A port on a network needs an explicit ``--keys``.
 
     :param name: the option that holds the port's endpoints.
     """
@@ -127,12 +177,7 @@ def check_internal_port(options: ProgramOptions, name: str) -> None:
             endpoint=exposed,
             create=invocation.command(invocation.ADMIN, "keys", "FILE"),
         )
-
-
-def announce_missing_keys(options: ProgramOptions, name: str) -> None:
-    """Tell this machine's servers if any machine can join through the internal port in this option."""
-    if options["keys"] is None and any(map(is_on_network, options[name])):
-        announce_exposure(Exposure.JOIN, options[name])
+    use_default_keys(options)
 
 
 class ServingOptions(ProgramOptions):
@@ -149,11 +194,10 @@ class ServingOptions(ProgramOptions):
     def announce_exposure(self) -> None:
         """If other machines can connect, tell this machine's servers."""
         if is_exposed(self, (*self[self.client_endpoints_option], *self["encrypted"])):
-            announce_exposure(Exposure.USE, self[self.internal_endpoints_option])
-        announce_missing_keys(self, self.internal_endpoints_option)
+            announce(EXPOSED, self[self.internal_endpoints_option])
 
     def check(self) -> None:
-        check_internal_port(self, self.internal_endpoints_option)
+        protect_internal_port(self, self.internal_endpoints_option)
         self["encrypted"] = ()
         if for_clients(self["keys"]) is not None:
             plain = self[self.client_endpoints_option]

@@ -195,8 +195,8 @@ class ReconnectingConnection(Connection):
             )
         elif self.keys is not None and (event == _PROTOCOL_MISMATCH or value in _CLOSED_BY_PEER):
             message = (
-                "{endpoint} uses a different key than this program, or none. Start all services with the "
-                "same --keys, and clients with the matching --board-key"
+                "{endpoint} uses a different key than this program, or none. Start all services as the "
+                "same Unix user or with the same --keys, and clients with the matching --board-key"
             )
         else:
             return

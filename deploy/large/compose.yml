@@ -133,6 +133,7 @@ services:
       - .:/host
       - servidor:/var/lib/bulletin
       - referencia:/var/lib/bulletin/reference
+      - keys:/var/lib/bulletin-keys:ro
       - *certificates
       - *backups
     depends_on:
@@ -207,6 +208,7 @@ networks:
   site:
 
 volumes:
+  keys:
   referencia:
   servidor:
   caddy:

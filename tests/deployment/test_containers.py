@@ -28,6 +28,16 @@ grep -Eq ^NoNewPrivs:.1$ /proc/self/status
 """
 """A script that fails if the container has needless privileges. It must not contain quotes."""
 
+ROLES_WITH_KEYS = {"broker", "proxy", "referencia", "servidor", "web"}
+
+
+def services_with_keys(services):
+    return {
+        name
+        for name, service in services.items()
+        if any(volume["source"] == "keys" for volume in service.get("volumes", ()))
+    }
+
 
 class ContainerCase(SynchronousTestCase):
     timeout = 900
@@ -73,6 +83,10 @@ class LargeDefinitionTests(ContainerCase):
         self.assertEqual({port["host_ip"] for port in ports}, {"127.0.0.1"})
         for name, service in services.items():
             self.assertFalse({"clients", "trial"} <= set(service.get("networks", ())), name)
+
+    def test_only_the_boards_own_roles_and_its_administration_mount_the_keys(self):
+        services = self.services("AWS_ACCESS_KEY_ID=x\nAWS_SECRET_ACCESS_KEY=y")
+        self.assertEqual(services_with_keys(services), ROLES_WITH_KEYS | {"admin"})
 
     def test_documented_variables_replace_the_trials_stores(self):
         services = self.services(documented_commands("operating/large-deployment.md", "TRIAL_ETCD"))
@@ -140,6 +154,10 @@ class DefinitionTests(ContainerCase):
             self.assertEqual(definition["services"]["cliente"]["container_name"], "cliente")
             self.assertEqual(definition["services"]["cliente"]["restart"], "unless-stopped")
 
+    def test_only_the_boards_own_roles_mount_the_keys(self):
+        services = json.loads(self.sh("docker compose --profile '*' config --format json"))["services"]
+        self.assertEqual(services_with_keys(services), ROLES_WITH_KEYS)
+
     def test_servers_and_reference_are_only_on_an_internal_network(self):
         definition = json.loads(self.sh("docker compose config --format json"))
         for name in ("servidor", "referencia"):
@@ -188,6 +206,13 @@ class BoardTests(ContainerCase):
             "bulletinboard -m tests.deployment.push_probe http://web:5559 /keys"
         )
 
+    def check_internal_ports(self):
+        """Check that the status page can use the reference's port, and a container without the keys can't."""
+        self.assertTrue(json.loads(self.http_get("api/cluster"))["reference"])
+        clocks = "bulletin-client --timeout 3 clocks --once --reference referencia"
+        refusal = self.sh(f"! docker run --rm --network {self.project}_servers bulletinboard {clocks} 2>&1")
+        self.assertIn("--keys", refusal)
+
     def test_compose_board_survives_scaling_crashes_and_restore(self):
         self.addCleanup(self.sh, "docker compose --profile bot down --volumes --timeout 0")
         self.trust_mock_push_service()
@@ -215,6 +240,7 @@ class BoardTests(ContainerCase):
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
         self.sh(with_retries(doctor))  # the last heartbeats may be from before the election
         self.assertEqual(json.loads(self.http_get("api/settings"))["settings"]["pagina"], "http://web:5559")
+        self.check_internal_ports()
 
         # Docker restarts a server that crashes.
         self.sh("docker compose exec -T servidor sh -c 'kill -9 -1'")

@@ -55,7 +55,8 @@ class SystemdUnitTests(SynchronousTestCase):
         image = build_systemd_image()
         self.machine = run("docker", "run", "--detach", *SYSTEMD_CONTAINER_OPTIONS, image).strip()
         self.addCleanup(run, "docker", "rm", "--force", "--volumes", self.machine)
-        self.sh("mkdir /clone", folder="/")
+        # systemd needs shared mounts to pass credentials; outside containers they are the default.
+        self.sh("mount --make-rshared / && mkdir /clone", folder="/")
         run("docker", "cp", "-", f"{self.machine}:/clone", input=clone_archive())
 
     def sh(self, lines, folder="/clone"):
@@ -88,6 +89,15 @@ class SystemdUnitTests(SynchronousTestCase):
         self.assertEqual(self.sh(CONNECT_TO_SERVER.format(source="127.0.0.1")), "True\n")
         self.assertEqual(self.sh(CONNECT_TO_SERVER.format(source=PUBLIC_ADDRESS)), "False\n")
 
+    def check_keys(self):
+        """Check that root and the status page can use the reference's port, and another user can't."""
+        clocks = "/opt/bulletin/venv/bin/bulletin clocks --once --timeout"
+        self.assertIn("node-3", self.sh(f"{clocks} 60"))
+        self.assertIn("--keys", self.sh(f"! runuser -u nobody -- {clocks} 3 2>&1", folder="/"))
+        self.assertIn("node-3", self.sh(READ_HISTORY.replace("history?channel=geral", "cluster")))
+        keys = self.sh("cat /etc/bulletin/internal-keys")
+        self.assertEqual(self.sh("deploy/systemd/install && cat /etc/bulletin/internal-keys"), keys)
+
     def wait_for_restart(self, unit):
         """Wait until systemd has restarted the unit once and it is active again."""
 
@@ -104,8 +114,6 @@ class SystemdUnitTests(SynchronousTestCase):
         self.sh(documented_commands("operating/https.md", "twisted[tls]"))
         drop_in = documented_commands("operating/https.md", "LoadCredential")
         folder = re.search(r"/etc/letsencrypt/live/[^/]+", drop_in)[0]
-        # systemd needs shared mounts to pass credentials; outside containers they are the default.
-        self.sh("mount --make-rshared /")
         self.sh(
             f"mkdir -p {folder} /etc/systemd/system/bulletin-web.service.d\n"
             f"openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -addext subjectAltName=DNS:localhost "
@@ -146,6 +154,7 @@ class SystemdUnitTests(SynchronousTestCase):
         self.sh("systemctl start bulletin-backup")
         self.assertIn("/var/backups/bulletin/0001-", self.sh(with_retries(doctor)))
 
+        self.check_keys()
         self.check_push_and_guarded_ports()
         self.enable_tls()
 

@@ -24,9 +24,11 @@ class SharedBoard:
     """A lazily started, reference-counted board.
 
     :param etcd: whether the board keeps its log in etcd.
+    :param has_keys: whether its internal ports admit only its own roles.
     """
 
-    def __init__(self, *, etcd: bool = False) -> None:
+    def __init__(self, *, etcd: bool = False, has_keys: bool = True) -> None:
+        self._has_keys = has_keys
         self.etcd = etcd
         self._lock = threading.Lock()
         self._board: ProcessCluster | None = None
@@ -43,7 +45,9 @@ class SharedBoard:
                 raise self._failure
             if self._board is None:
                 folder = Path(tempfile.mkdtemp(prefix="bulletin-interop-", dir=_ram_disk()))
-                board = ProcessCluster(folder, log=EtcdCluster(folder) if self.etcd else None)
+                board = ProcessCluster(
+                    folder, log=EtcdCluster(folder) if self.etcd else None, has_keys=self._has_keys
+                )
                 try:
                     board.start()
                 except BaseException as error:
@@ -101,3 +105,4 @@ def _destroy_and_delete(board: ProcessCluster) -> None:
 
 SHARED = SharedBoard()
 ON_ETCD = SharedBoard(etcd=True)
+WITHOUT_KEYS = SharedBoard(has_keys=False)

@@ -27,6 +27,7 @@ from tests.interop.plain_client import (
     unique_name,
 )
 from tests.interop.reply_checks import check_envelope, check_error, check_success
+from tests.interop.shared_board import WITHOUT_KEYS
 
 RESERVED_FIELDS = ("assunto", "responde", "edita", "expira", "rastro", "nivel", "em", "senha", "ficha")
 
@@ -265,6 +266,8 @@ class PublicationTests(BoardTestCase):
 
 class ReferenceTests(BoardTestCase):
     """Tests of the reference role, as a third-party server would use it."""
+
+    shared = WITHOUT_KEYS
 
     def setUp(self):
         super().setUp()

@@ -162,7 +162,7 @@ def main() -> int:
     attacks = tuple(known[name] for name in options.attacks) or ATTACKS
     faults = 0
     with tempfile.TemporaryDirectory(prefix="bulletin-hostile-") as temporary:
-        board = ProcessCluster(options.keep or Path(temporary))
+        board = ProcessCluster(options.keep or Path(temporary), has_keys=False)
         context = zmq.Context()
         try:
             board.start()

@@ -68,11 +68,26 @@ def exposed_roles():
             until(lambda: not names("twistd*.pid"), "the roles' end")
 
 
+def check_that_only_this_user_has_the_keys():
+    """Another user's server has another home, or no keys. This user's commands work in any directory."""
+    with tempfile.TemporaryDirectory() as folder, chdir(folder):
+        shell(f"XDG_STATE_HOME={folder} twistd bulletin-server --name alheio --listen 127.0.0.1:5570")
+        shell("twistd bulletin-server --name sem --data sem --listen 127.0.0.1:5571 --keys none")
+        for log in names("twistd*.log"):
+            wait_for_log(log, "--keys")
+        clocks = shell("bulletin clocks --once")
+        assert set(re.findall("servidor|alheio|sem ", clocks)) == {"servidor"}, clocks
+        shell(STOP)
+        until(lambda: not names("twistd*.pid"), "the strangers' end")
+
+
 def readme():
     os.environ["BULLETIN_TIMEOUT"] = "60"  # at a terminal, the client would wait without a limit
     output = shell(START, "/create geral\nbom dia\n/quit\n")
     assert len(names("twistd*.pid")) == len(names("twistd*.log")) == 6
     assert all(name in output for name in names("twistd*")), output
+
+    check_that_only_this_user_has_the_keys()
 
     leader = re.findall(r"Server (\S+) is the leader", Path("twistd-servidor-1.log").read_text())[-1]
     shell(f"kill -9 $(cat twistd-{leader}.pid)")

@@ -25,7 +25,7 @@ class HostileTests(SynchronousTestCase):
     def test_roles_stay_alive_responsive_and_within_memory_limits_under_attack(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-hostile-")
         self.addCleanup(folder.cleanup)
-        board = ProcessCluster(Path(folder.name))
+        board = ProcessCluster(Path(folder.name), has_keys=False)  # so that attacks reach every parser
         context = zmq.Context()
         self.addCleanup(board.destroy)
         self.addCleanup(context.destroy, 0)

@@ -84,7 +84,9 @@ class RollingUpgradeTests(SynchronousTestCase):
         old = checkout_environment(self.install())
         smtp = SmtpServer(self.folder)
         self.addCleanup(smtp.stop)
-        board = ProcessCluster(self.folder, servers=2, log=EtcdCluster(self.folder, members=1))
+        board = ProcessCluster(
+            self.folder, servers=2, log=EtcdCluster(self.folder, members=1), has_keys=False
+        )
         self.addCleanup(board.destroy)
         one, two = board.servers
         for role in (board.reference, board.broker, one, two):

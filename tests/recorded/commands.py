@@ -18,6 +18,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from bulletin.runtime.key_options import ensure_internal_keys
 from tests.equipment.torture.cluster import PORTS_PER_CLUSTER, ProcessCluster
 from tests.recorded.sample_data import checkout_environment
 
@@ -265,8 +266,9 @@ class CommandRecorder:
         self.folder = folder
         self.version = checkout_environment(checkout)
         self.board = ProcessCluster(folder, servers=1)
+        self.keys = {"BULLETIN_KEYS": str(ensure_internal_keys(folder / "role-keys").file)}
         for role in self.board.roles:
-            role.environment |= self.version
+            role.environment |= self.version | self.keys
         self.ports = {
             "BROKER": str(self.board.base),
             "PROXY": str(self.board.base + 3),
@@ -316,6 +318,8 @@ class CommandRecorder:
         }
         if line.startswith("twistd bulletin-client"):
             variables["BULLETIN_BROKER"] = self.board.broker_endpoint
+        if "clocks" in line:
+            variables |= self.keys
         name, *words = shlex.split(line)
         return {
             "words": [str(SCRIPTS_DIRECTORY / name), *words],

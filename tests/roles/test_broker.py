@@ -28,8 +28,8 @@ ANY = "tcp://127.0.0.1:0"
 
 
 def parse(*arguments):
-    """Options with free ports, unless others are given."""
-    options = Options({})
+    """Options with free ports, unless others are given. The tests' servers are plain sockets, without keys."""
+    options = Options({"BULLETIN_KEYS": "none"})
     options.parseOptions(["--clients", ANY, "--servers", ANY, *arguments])
     return options
 

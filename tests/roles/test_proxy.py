@@ -130,7 +130,7 @@ class ProxyProcessTests(TestCase):
         return command, process
 
     async def test_proxy_forwards_and_exits_with_status_0_on_sigterm(self):
-        command, process = self.run_proxy("--publishers", ANY[0], "--subscribers", ANY[0])
+        command, process = self.run_proxy("--publishers", ANY[0], "--subscribers", ANY[0], "--keys=none")
         printed = await command.until(b"is up: ")
         words = printed.partition("is up: ")[2].split()
         endpoints = dict(zip(words[0::2], (word.rstrip(",") for word in words[1::2]), strict=False))

@@ -45,7 +45,7 @@ class WindowsTestCase(SynchronousTestCase):
         self.addCleanup(temporary.cleanup)
         self.folder = Path(temporary.name) / "Área de Trabalho"
         self.folder.mkdir()
-        self.board = ProcessCluster(Path(temporary.name) / "board", servers=1)
+        self.board = ProcessCluster(Path(temporary.name) / "board", servers=1, has_keys=False)
         self.addCleanup(self.board.destroy)
         wine.stop()
         wine.boot()

@@ -9,7 +9,8 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.topology_file import give_to_owner
 from bulletin.roles.supervisor.layout import DEFAULT_DATA, KEYS_FILE
 from bulletin.runtime import key_options as board_keys
-from bulletin.runtime.option_types import FILE_NAME
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FILE_NAME, FLAG, Option
 from bulletin.system.paths import exists
 
 
@@ -21,15 +22,29 @@ from bulletin.system.paths import exists
         "uses."
     ),
     Argument(N_("FILE"), "file", FILE_NAME, optional=True),
+    options=(
+        Option(
+            "internal",
+            FLAG,
+            N_("create keys in FILE that protect only the internal ports, and encrypt no client port"),
+        ),
+    ),
 )
-async def keys(admin: Admin, file: str | None) -> None:
+async def keys(admin: Admin, file: str | None, *, internal: bool) -> None:
+    if internal and file is None:
+        raise UsageError(N_("--internal needs a FILE"))
     show, data = admin.show, admin.options["data"]
     if admin.options.boards and not exists(data / KEYS_FILE):
-        data = data.with_name(DEFAULT_DATA)  # roles that are started by hand don't look for a key file
+        data = data.with_name(
+            DEFAULT_DATA
+        )  # roles that are started by hand don't look for keys in their data
     path = data / KEYS_FILE if file is None else _expand(file)
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        key_pair = board_keys.read_key_file(path) if exists(path) else board_keys.create_key_file(path)
+        if internal:
+            key_pair = board_keys.ensure_internal_keys(path)
+        else:
+            key_pair = board_keys.read_key_file(path) if exists(path) else board_keys.create_key_file(path)
         if file is None:
             give_to_owner(path)
     except OSError as error:
@@ -41,7 +56,8 @@ async def keys(admin: Admin, file: str | None) -> None:
             "start all services with --keys {file}"
         )
     show.say(template, file=path)
-    show.say(N_("Clients need the public key: --board-key {key}"), key=key_pair.public.decode())
+    if not key_pair.is_internal:
+        show.say(N_("Clients need the public key: --board-key {key}"), key=key_pair.public.decode())
     show.record(file=str(path), public_key=key_pair.public.decode())
 
 

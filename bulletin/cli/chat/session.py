@@ -38,7 +38,7 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import load_page_url, shown_name
-from bulletin.client.config import TokenFile, account_key, state_folder
+from bulletin.client.config import TokenFile, account_key
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
 from bulletin.core.operations.basics import ListChannels
@@ -47,6 +47,7 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.core.utf8 import normalize_line_breaks
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.private_files import state_folder
 
 SAVE_STATE_INTERVAL_SECONDS: Final = 5.0
 """How often the read positions are saved to disk."""

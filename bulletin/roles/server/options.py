@@ -19,7 +19,7 @@ from bulletin.roles.mail.options import MAIL_OPTIONS, check_mail_options
 from bulletin.runtime import exposure
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.exposure import REACHED_AT
-from bulletin.runtime.key_options import KEYS, check_internal_port
+from bulletin.runtime.key_options import KEYS, protect_internal_port
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
@@ -49,7 +49,6 @@ from bulletin.storage.offline.siblings import find_format
 from bulletin.system.paths import exists
 from bulletin.transport.endpoints import (
     TCP,
-    is_on_network,
     is_wildcard,
     parse_endpoint,
     parse_host_port,
@@ -308,7 +307,7 @@ class Options(ProgramOptions):
                 f"other servers cannot connect to --listen {listen}. Advertise a reachable address, such "
                 "as --advertise tcp://10.0.0.2:5561"
             )
-        check_internal_port(self, "listen")
+        protect_internal_port(self, "listen")
         self["exposed"] = exposure.is_exposed(self, self._endpoints()) or self.is_exposure_announced()
         check_certificates(self["log"])
         check_mail_options(self)
@@ -331,15 +330,11 @@ class Options(ProgramOptions):
 
     def is_exposure_announced(self) -> bool:
         """Return whether a role on this machine serves this board's clients on other machines."""
-        return exposure.is_exposure_announced(exposure.Exposure.USE, (*self["broker"], *self["proxy"]))
+        return exposure.is_announced(exposure.EXPOSED, (*self["broker"], *self["proxy"]))
 
     def lacks_keys(self) -> bool:
-        """Return whether any machine can join the board, through this server or another role."""
-        # Compose has a pool that clients reach elsewhere, and a network that only the board is on.
-        if self["keys"] is not None or (self["data-pool"] and self["reached-at"]):
-            return False
-        is_announced = exposure.is_exposure_announced(exposure.Exposure.JOIN, self._endpoints())
-        return is_announced or any(map(is_on_network, self._endpoints()))
+        """Return whether any program that reaches the internal ports can join the board."""
+        return self["keys"] is None
 
     def _endpoints(self) -> tuple[str, ...]:
         """Return the board's internal ports that this server knows."""

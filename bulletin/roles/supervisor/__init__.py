@@ -7,7 +7,7 @@
     join, machine_changes    joins another machine's board; handles changes of the board's machines
     options                  parses the options, locks the data directory and reserves the ports
     layout                   assigns each role its ports and options
-    local_keys               finds a running board's keys, for ``clocks``
+    local_keys               finds a running board's keys, for ``clocks`` and ``/servers``
     identity                 checks that the directory is consistent, and no copy of a running machine
     fork, logs               runs a role in a child process; writes and rotates the log files
     metrics                  serves the metrics of all roles at one address

@@ -29,8 +29,6 @@ WEB_PORT_OFFSET: Final = int(Port.WEB)
 
 LAYOUT_FILE: Final = "board.json"
 KEYS_FILE: Final = "keys"
-INTERNAL_KEYS_FILE: Final = "internal-keys"
-"""The keys of a board that has no `KEYS_FILE`. They protect only its internal ports."""
 HEALTH_PORTS_FILE: Final = "pages.json"
 """The file in the data directory that lists each role's health port, for ``bulletin-admin``."""
 

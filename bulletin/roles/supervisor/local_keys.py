@@ -4,22 +4,23 @@ import os
 from pathlib import Path
 from typing import Final
 
-from bulletin.roles.machine.topology import Port
-from bulletin.roles.supervisor.layout import INTERNAL_KEYS_FILE, KEYS_FILE, load_layout
-from bulletin.runtime.key_options import read_key_file
-from bulletin.storage.offline.offline_reader import is_in_use
-from bulletin.transport.curve import CurveKeys
+from bulletin.roles.supervisor.layout import KEYS_FILE
+from bulletin.runtime.exposure import is_announced, uses_keys
+from bulletin.runtime.key_options import INTERNAL_KEYS_FILE
+from bulletin.runtime.private_files import state_folder
+from bulletin.transport.curve import CurveKeys, load_keys
 
-SYSTEMD_DATA: Final = Path("/var/lib/bulletin/board")
+SYSTEMD_DIRECTORIES: Final = (Path("/var/lib/bulletin/board"), Path("/etc/bulletin"))
 
 
-def find_local_keys(reference_port: int) -> CurveKeys | None:
-    """Return the keys of the board whose reference runs on this port, if its data is here or systemd's."""
-    for directory in (*Path().glob("*/"), SYSTEMD_DATA):
-        files = (directory / name for name in (KEYS_FILE, INTERNAL_KEYS_FILE))
-        key_file = next((file for file in files if os.access(file, os.R_OK)), None)
-        if key_file is not None and is_in_use(directory) and (layout := load_layout(directory)):
-            _, base_port = layout
-            if base_port + Port.REFERENCE == reference_port:
-                return read_key_file(key_file)
+def find_local_keys(reference: str) -> CurveKeys | None:
+    """Return the keys of the reference at a loopback endpoint, or None if it has none that this user can find.
+
+    They may be those of roles started by hand, of the systemd units, or of a data directory in this directory.
+    """
+    for directory in (state_folder(os.environ), *SYSTEMD_DIRECTORIES, *Path().glob("*/")):
+        for file in (directory / KEYS_FILE, directory / INTERNAL_KEYS_FILE):
+            keys = load_keys(file) if os.access(file, os.R_OK) and file.is_file() else None
+            if keys is not None and is_announced(uses_keys(keys), [reference]):
+                return keys
     return None

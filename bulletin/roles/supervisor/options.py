@@ -43,7 +43,13 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.daemon import has_log_option, is_in_background
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, create_key_file, read_key_file
+from bulletin.runtime.key_options import (
+    ENCRYPTED_ONLY,
+    INTERNAL_KEYS_FILE,
+    KEYS,
+    create_key_file,
+    read_key_file,
+)
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
@@ -139,7 +145,7 @@ class Options(ProgramOptions):
         attrs.evolve(
             KEYS,
             doc=f"the board's key file, or none; by default the file {layout.KEYS_FILE} in --data. Without that, "
-            f"the board protects only its internal ports, with the file {layout.INTERNAL_KEYS_FILE}",
+            f"the board protects only its internal ports, with the file {INTERNAL_KEYS_FILE}",
         ),
         ENCRYPTED_ONLY,
         Option(
@@ -236,7 +242,7 @@ class Options(ProgramOptions):
         """Without other keys, these keep the machine's other users from joining with roles of their own."""
         if self["keys"] is not None or "keys" in self.explicit:
             return
-        path = self["data"] / layout.INTERNAL_KEYS_FILE
+        path = self["data"] / INTERNAL_KEYS_FILE
         try:
             self["keys"] = read_key_file(path) if exists(path) else create_key_file(path, is_internal=True)
         except OSError as error:

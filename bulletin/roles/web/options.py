@@ -7,7 +7,7 @@ from bulletin.core.server.push.services import split_url
 from bulletin.runtime import exposure
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.exposure import REACHED_AT
-from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.key_options import KEYS, use_default_keys
 from bulletin.runtime.option_types import FILE, FLAG, HOST_PORT, Option, OptionType, endpoint, integer
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
 from bulletin.runtime.web_options import ADDRESS, ONE_MACHINE
@@ -18,6 +18,7 @@ from bulletin.transport.endpoints import (
     default_proxy_endpoints,
     endpoint_at_offset,
     is_loopback,
+    is_on_network,
     quote_input,
 )
 
@@ -120,14 +121,17 @@ class Options(ProgramOptions):
         """If browsers connect from other machines, tell this machine's servers."""
         if exposure.is_exposed(self, [f"{TCP}{self['listen']}"]):
             brokers = filter(is_loopback, self["broker"])
-            exposure.announce_exposure(
-                exposure.Exposure.USE,
+            exposure.announce(
+                exposure.EXPOSED,
                 (endpoint_at_offset(each, SERVERS_PORT_OFFSET, "--broker") for each in brokers),
             )
 
     def check(self) -> None:
         if self["proxy"] is None:
             self["proxy"] = default_proxy_endpoints(self["broker"])
+        # Only the status page needs keys, and this user's keys are of no use to a board on another machine.
+        if not any(map(is_on_network, (*self["broker"], self["reference"]))):
+            use_default_keys(self)
         self["board-key"] = for_clients(self["keys"])
         self["hostnames"] = self["hostnames"] or ()
         # Also allow the page's own origins: behind a reverse proxy that rewrites ``Host``, they look like

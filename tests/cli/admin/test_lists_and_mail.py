@@ -131,3 +131,11 @@ class SettingTests(AdminCase):
             self.assert_names(self.run_command("keys", *words), path, public)
         for wrong in (f"{path}/below", "~no such user/keys"):
             self.assert_names(self.run_command("keys", wrong, status=1), wrong)
+
+    def test_internal_keys_are_created_once_and_not_offered_to_clients(self):
+        path = self.data / "shared"
+        created = self.records("keys", "--internal", str(path))
+        self.assertTrue(read_key_file(path).is_internal)
+        self.assertEqual(self.records("keys", "--internal", str(path)), created)
+        self.assertNotIn("--board-key", self.run_command("keys", str(path)))
+        self.run_command("keys", "--internal", status=2)

@@ -8,10 +8,11 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat.local_state import LocalState, OutboxEntry, ReadState
-from bulletin.client.config import TokenFile, account_key, state_folder
+from bulletin.client.config import TokenFile, account_key
 from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.core.operations.basics import CreateChannel, Publish, Send
+from bulletin.runtime.private_files import state_folder
 
 ENTRIES = [
     OutboxEntry("ab:1", Publish("ana", "geral", "olá\nmundo")),

@@ -144,12 +144,12 @@ class RoleProcess:
 
     def start(self) -> None:
         self.starts += 1
+        # All roles must find the same keys, even if a test has given its clients a folder of their own.
+        environment = os.environ | {"XDG_STATE_HOME": os.environ["TEST_STATE_HOME"]} | self.environment
         # A role with another version, another host or a preloaded library cannot be forked from this process.
         can_fork = all(name.startswith("BULLETIN_") for name in self.environment)
         if can_fork and self.command[:3] == [sys.executable, "-c", _RUN] and self.stdin == subprocess.DEVNULL:
-            self.process = Forked(
-                self.command[3:], self.log.parent, (self.log, self.log), os.environ | self.environment
-            )
+            self.process = Forked(self.command[3:], self.log.parent, (self.log, self.log), environment)
             return
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
@@ -158,7 +158,7 @@ class RoleProcess:
                 stderr=log,
                 stdin=self.stdin,
                 cwd=self.log.parent,
-                env=os.environ | self.environment,
+                env=environment,
             )
 
     def signal(self, number: int) -> None:
@@ -215,6 +215,7 @@ class ProcessCluster:
     :param two_brokers: whether ``second_broker`` runs too.
     :param hosts: where the roles run; the default is the loopback interface.
     :param log: the external log, or None if the servers replicate the log themselves.
+    :param has_keys: false lets any program use the internal ports, such as a test or a role of version 2.0.0.
     """
 
     def __init__(
@@ -225,7 +226,9 @@ class ProcessCluster:
         two_brokers: bool = False,
         hosts: Hosts | None = None,
         log: ExternalLog | None = None,
+        has_keys: bool = True,
     ) -> None:
+        self._keys = [] if has_keys else ["--keys", "none"]
         self.folder = folder
         folder.mkdir(parents=True, exist_ok=True)
         self.hosts = hosts or OneHost()
@@ -294,7 +297,7 @@ class ProcessCluster:
         return f"tcp://{self.hosts.address(role)}:{self.base + offset}"
 
     def _role(self, name: str, arguments: list[str], port: int) -> RoleProcess:
-        return RoleProcess(name, arguments, self.base + port, self.folder, self.hosts)
+        return RoleProcess(name, [*arguments, *self._keys], self.base + port, self.folder, self.hosts)
 
     def add_server(self) -> RoleProcess:
         """Add a server with an empty data directory, without starting it."""

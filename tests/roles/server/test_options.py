@@ -111,16 +111,16 @@ class OptionsTests(SynchronousTestCase):
         ):
             self.assertEqual(self.parse("--name=alfa", *words.split())["exposed"], expected, words)
 
-    def test_only_a_port_that_strangers_reach_lacks_keys(self):
+    def test_only_a_server_with_keys_none_lacks_keys_wherever_it_listens(self):
         keys = any_key_file(Path(self.mktemp())).file
         for words, expected in (
             ("", False),
-            ("--listen=10.0.0.2", True),
-            *((f"--{role}=10.0.0.2", True) for role in ("broker", "proxy", "reference")),
-            ("--listen=10.0.0.2 --reached-at=10.0.0.1", True),
             (f"--listen=10.0.0.2 --keys={keys}", False),
+            ("--keys=none", True),
+            ("--listen=10.0.0.2 --keys=none", True),
         ):
-            self.assertEqual(self.parse("--name=alfa", *words.split()).lacks_keys(), expected, words)
+            options = self.parse("--name=alfa", *words.split(), environment={})
+            self.assertEqual(options.lacks_keys(), expected, words)
 
     def test_data_directory_requires_a_name(self):
         self.assertIn("--name", self.usage_error("--listen", "tcp://127.0.0.1:0"))

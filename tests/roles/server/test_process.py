@@ -63,6 +63,7 @@ class ProcessTests(SynchronousTestCase):
             "proxy": self.endpoint("proxy"),
             "reference": self.endpoint("reference"),
             "expect": "1",
+            "keys": "none",  # the other roles are plain sockets
             **changes,
         }
         code = "from twisted.scripts.twistd import run; run()"

@@ -589,7 +589,7 @@ class ReportTests(ServiceCase):
                 "placed": (),
                 "pinned": (),
                 "push_failures": {},
-                "keys": None,
+                "keys": str(self.server.keys.file),
                 "lacks_keys": False,
             },
         )

@@ -1,4 +1,4 @@
-"""Checks that a board which other machines can reach has keys."""
+"""Checks that only the board's own roles can join it."""
 
 from collections.abc import Iterator
 
@@ -10,8 +10,8 @@ from bulletin.monitoring.checks.verdicts import Finding
 def check_exposure(cluster: ClusterView) -> Iterator[Finding]:
     if any(state.get("lacks_keys") for state in cluster.local_servers):
         template = N_(
-            "The board has no keys, so any machine that reaches its internal ports can join it and read "
-            "everything. Once no upgrade is in progress, give it keys, as the manual describes under "
-            "'Encryption'."
+            "The board has no keys, so any user of this machine, and anybody else who reaches its internal "
+            "ports, can join it and read everything. Once no upgrade is in progress, give it keys, as the "
+            "manual describes under 'Encryption'."
         )
         yield Finding("no_keys", "board", template)
