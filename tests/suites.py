@@ -27,6 +27,7 @@ SLOW = (
     "transport.test_outage",
     "transport.test_slow_dns",
     # Many starts of a program
+    "cli.admin.test_restore",
     "cli.test_foreground_job",
     "cli.test_main",
     "client.test_runner",

@@ -82,7 +82,7 @@ class StoredBoard:
             check_reachable(self.settings, user, other, "")
         except Refusal:
             return False
-        return True
+        return not self.settings.users.is_banned(other)
 
     def _rights_in(self, channel, user, auth, time):
         settings = self.settings

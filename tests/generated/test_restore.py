@@ -177,6 +177,18 @@ class PeopleTests(RestoreCase):
         self.set("ana", "administrador", None, which="root")
         self.assertTrue(self.restore().kept.lost_all_administrators)
 
+    def test_used_link_stays_but_one_that_was_issued_anew_with_its_key_does_not(self):
+        self.create_space("turma")
+        used, renewed = ({"space": "turma", "key": key(name)} for name in ("used", "renewed"))
+        kept, ended = (self.do("ana", "create_link", kind="join", **each)["link"] for each in (used, renewed))
+        self.back_up()
+        self.do("bia", "join_space", key=key("used"))
+        self.do("ana", "revoke_link", space="turma", link=ended)
+        self.do("root", "create_link", kind="join", days=30, **renewed)
+        restored = self.restore()
+        self.assertEqual([*restored.settings.get_all(JOIN_LINK, "turma")], [kept])
+        self.assert_kept(restored, links=1)
+
     def test_link_ends_if_each_board_allows_it_for_another_reason(self):
         self.create_space("turma")
         self.set("ana", "papel", "moderador", channel="turma", which="bia")

@@ -62,6 +62,11 @@ class StoredJoinLink(NamedTuple):
     uses: int = 0
 
 
+def merge_join_links(backup: StoredJoinLink | None, later: StoredJoinLink | None) -> StoredJoinLink | None:
+    """For a restore, keep a link only if both boards have it. With another expiry, it was issued anew."""
+    return later if backup and later and backup.expires_at == later.expires_at else None
+
+
 class UsedNonce(NamedTuple):
     """The nonce of a recent ID token."""
 

@@ -65,6 +65,7 @@ from bulletin.core.board.setting_values import (
     VapidKey,
     WaitingPost,
     WebhookOrigin,
+    merge_join_links,
 )
 from bulletin.core.errors import Reason, Subject
 from bulletin.core.levels import SERVED_LEVEL
@@ -552,8 +553,8 @@ SPACE_CREATOR: Final = declare("criador_espaco", Scope.CHANNEL, Key.NONE, intern
     personal=[Personal(Place.VALUE, export={})])
 
 JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, record(StoredJoinLink),
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.IF_BOTH,
-    personal=[Personal("creator", export={"expires_at": "expires"})])
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
+    merge=merge_join_links, personal=[Personal("creator", export={"expires_at": "expires"})])
 """A `StoredJoinLink` for the :func:`token_id` of each link's key."""
 
 ISSUED_LINK: Final = declare("link_emitido", Scope.CHANNEL, Key.OTHER, TRUE,

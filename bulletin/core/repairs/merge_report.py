@@ -6,7 +6,6 @@ from enum import StrEnum, auto
 from typing import Final
 
 from bulletin.core.board import settings
-from bulletin.core.board.merges import Merge
 from bulletin.core.board.setting_rules import Key
 
 
@@ -72,8 +71,8 @@ class MergeReport:
         """Count a value of a setting that is no longer the backup's."""
         rule = settings.RULES[setting]
         kind = _KIND_OF_SETTING.get(setting, Kept.SETTINGS if rule.is_settable else None)
-        if kind is None or (rule.merge is Merge.IF_BOTH and merged is not None):
-            return  # The second is a permission that has stayed, such as a renewed login.
+        if kind is None or (kind in (Kept.LOGINS, Kept.LINKS) and merged is not None):
+            return  # In the second case, a login was only renewed, or a link used.
         if kind is Kept.SETTINGS:
             self.add(kind, setting)
         elif kind is Kept.BLOCKS:
