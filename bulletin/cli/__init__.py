@@ -14,6 +14,7 @@
     later, times                      saved and scheduled posts; reading and describing their times
     finding, threads, unread          search, pins and mentions; threads; unread posts
     channels, moderation              list and create channels; change their settings
+    consequences                      what such a change would publish, delete or close
     guests                            a guest's end date; what a link lets its holder read
     members, profile                  lists of people and group conversations; names and notifications
     blocking, reports, quiet          ``block`` and ``unblock``; ``report`` and ``reports``; ``quiet``

@@ -1,6 +1,7 @@
 """The commands that list users and channels, and create and change channels."""
 
 from collections.abc import Mapping
+from functools import partial
 
 from bulletin.cli import (
     members,
@@ -8,6 +9,7 @@ from bulletin.cli import (
 )
 from bulletin.cli.arguments import CHANNEL, LOCAL
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.consequences import Question
 from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.lists.options import NAME_COLUMNS, ONLY
 from bulletin.cli.members import read_list_from_stdin
@@ -98,6 +100,13 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     client.show.record(channel=channel, removido=True)
 
 
+async def _confirm(client: CommandRunner, question: Question, *, yes: bool) -> None:
+    if question.drops_guests:
+        client.show.notice(N_("To keep one of them, use --keep-guest with their name."))
+    if not yes and (question.stops_scripts or client.can_ask):
+        await client.confirm(N_("Continue? [y/N]"))
+
+
 @command(
     "channel",
     N_(
@@ -105,7 +114,7 @@ async def _delete(client: CommandRunner, channel: str, *, yes: bool) -> None:
     ),
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=(YES, ONLY, NAME_COLUMNS, members.KEEP_WEBHOOKS, moderation.DELETE_RECENT),
+    options=(YES, ONLY, NAME_COLUMNS, members.KEEP_WEBHOOKS, moderation.KEEP_GUEST, moderation.DELETE_RECENT),
     actions=moderation.CHANNEL_ACTIONS,
 )
 async def channel(
@@ -117,19 +126,23 @@ async def channel(
     only: Mapping[str, set[str]] | None,
     columns: list[str] | None,
     keep_webhooks: bool,
+    keep_guest: tuple[str, ...] | None,
     delete_recent: bool,
 ) -> None:
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
     if users == ["-"] and not values:
         users = [read_list_from_stdin(client.show) + "\n"]
+    if change == "private":
+        users = list(keep_guest or ())
     author = await moderation.author_to_delete(client, change, users) if delete_recent else ""
     if change in {"trash", "delete"}:
         await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
         return
     if change:
         choice = TableChoice(only or {}, columns or ())
+        confirm = partial(_confirm, client, yes=yes)
         await moderation.apply_subcommand(
-            client, channel, change, values, users, choice, keep_webhooks=keep_webhooks
+            client, channel, change, values, users, choice, confirm=confirm, keep_webhooks=keep_webhooks
         )
         if author:
             await moderation.delete_recent(client, author)

@@ -1,10 +1,12 @@
 """The subcommands of ``channel``, which change a channel's settings, and the display of those settings."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
+from bulletin.cli.arguments import REPEATED_TEXT
+from bulletin.cli.consequences import ASKING_SUBCOMMANDS, Question, question_for
 from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.lists.options import NAME_COLUMNS, ONLY
 from bulletin.cli.members import KEEP_WEBHOOKS, reporting_demoted_bots, resolve_people, set_roles
@@ -51,6 +53,10 @@ DELETE_RECENT: Final = Option(
     N_(
         "when an administrator mutes or removes a user: delete their posts of the last 24 hours, in all channels"
     ),
+)
+
+KEEP_GUEST: Final = Option(
+    "keep-guest", REPEATED_TEXT, N_("with private: a guest who stays in the channel; repeat it for more")
 )
 
 CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
@@ -111,7 +117,8 @@ _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 
 _OPTIONS_BY_SUBCOMMAND: Final = {
-    **dict.fromkeys(("trash", "delete"), (YES.name,)),
+    **dict.fromkeys(("trash", "delete", *ASKING_SUBCOMMANDS), (YES.name,)),
+    "private": (YES.name, KEEP_GUEST.name),
     **dict.fromkeys(("member", "moderator"), (ONLY.name, NAME_COLUMNS.name, KEEP_WEBHOOKS.name)),
     "owner": (ONLY.name, NAME_COLUMNS.name),
     **dict.fromkeys(("mute", "ban"), (DELETE_RECENT.name,)),
@@ -155,9 +162,14 @@ async def apply_subcommand(
     users: Sequence[str],
     choice: TableChoice | None = None,
     *,
+    confirm: Callable[[Question], Awaitable[None]],
     keep_webhooks: bool = False,
 ) -> None:
-    """Change a channel. ``change``, ``values`` and ``users`` are the result of `parse_subcommand`."""
+    """Change a channel. ``change``, ``values`` and ``users`` are the result of `parse_subcommand`.
+
+    :param users: for ``private``, the guests who stay.
+    :param confirm: is called if there is something to ask, and raises unless the user agrees.
+    """
     board = host.board
     if change in get_args(ChannelKind):
         await board.set_channel_kind(channel, cast("ChannelKind", change))
@@ -166,6 +178,14 @@ async def apply_subcommand(
     if setting == ROLE:
         async with reporting_demoted_bots(host, channel, value):
             await set_roles(host, channel, value, users, choice, keep_webhooks=keep_webhooks)
+    elif change in ASKING_SUBCOMMANDS:
+        kept = [person.name for person in await resolve_people(host, users)] if users else []
+        question = await question_for(host, channel, setting, value, kept)
+        for line in question.lines:
+            host.show.notice("{line}", line=line)
+        if question.lines:
+            await confirm(question)
+        await board.set(setting, value, channel=channel, keep_guests=kept)
     else:
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
     if setting not in (KEEP_DAYS, KEEP_POSTS):

@@ -8,7 +8,7 @@ import os
 import re
 import socket
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Sequence
 from functools import partial
 from itertools import chain
 from math import inf
@@ -329,15 +329,25 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         return english_settings((await self.ask(request, replies.SettingsShown)).settings)
 
     async def set(
-        self, setting: str, value: Value, *, channel: str = "", which: str = "", keep_webhooks: bool = False
+        self,
+        setting: str,
+        value: Value,
+        *,
+        channel: str = "",
+        which: str = "",
+        keep_webhooks: bool = False,
+        keep_guests: Sequence[str] = (),
     ) -> None:
         """Change a setting, or remove it if the value is None.
 
         :param which: for a per-user setting, the user that it applies to.
         :param keep_webhooks: whether removing a user, or their role, leaves the webhooks that they created.
+        :param keep_guests: the guests who stay in a public channel that becomes private. The others lose it.
         """
         setting, value = wire_setting(setting, value)
-        request = setting_requests.SetSetting(self.user, setting, channel, which, value, keep_webhooks)
+        request = setting_requests.SetSetting(
+            self.user, setting, channel, which, value, keep_webhooks, kept_guests=tuple(keep_guests)
+        )
         await self.ask(request, replies.Noted)
 
     # Webhooks

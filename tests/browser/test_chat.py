@@ -384,8 +384,7 @@ class WalkthroughTests(BrowserCase):
             "buttons for the posts of both",
         )
         bia.find("#settings-topic").send_keys("Livros")
-        bia.find("#settings-days").send_keys("30", Keys.ENTER)
-        bia.confirm()
+        bia.find("#settings-days").send_keys("30", Keys.ENTER)  # No post is that old, so nothing is asked.
         bia.wait_until_gone("#settings")
         ana.wait_until(lambda: ana.find("#topic").text == "Livros", "the topic")
 
@@ -404,6 +403,7 @@ class WalkthroughTests(BrowserCase):
         ana.find("#nothing h2")
         bia.find("#settings-private").click()
         bia.find("#settings-form button:not([type])").click()
+        bia.expect_text("#question").to_contain("3")
         bia.confirm()
         ana.wait_for_posts(["Bem-vindas", "Posso?", "Qual lemos?"])
         ana.wait_until_gone(f"{clube} svg")

@@ -52,6 +52,37 @@ class GuestTests(SchoolCase):
         self.head.press(Keys.ESCAPE)
         self.head.wait_until_gone("dialog[open]")
 
+    def close_and_reopen(self, visitor):
+        """The head makes the visitor's channel private, keeps her but not two other guests, and opens it again."""
+        head, key = self.head, secrets.token_urlsafe()
+        self.write("root", "create_link", kind="invite", key=key, guest=True, channels=["project-01"])
+        for guest in "gil", "ivo":
+            self.tokens[guest] = None
+            self.write(guest, "login", password=PASSWORD, invite=key)
+        self.write("root", "set", setting="apelido", which="gil", value="Gil Albuquerque")
+        for text in "one", "two":
+            self.write("root", "publish", channel="project-01", message=text)
+        head.open("/#project-01")
+        head.wait_for_posts(["one", "two"])
+        click(head, "#settings-open", "#settings-private", "#settings-form footer button")
+        head.expect_text("#kept-guests").to_contain("Gil Albuquerque")
+        head.press(Keys.ESCAPE)
+        head.wait_until_gone("#question[open], #settings-form[inert]")
+        self.check_screen(head, "closing-cancelled")
+        click(head, "#settings-form footer button", "#kept-guests [value=vera]")
+        self.check_screen(head, "keep-guests")
+        head.confirm()
+        head.wait_until_gone("dialog[open]")
+        self.assertEqual(
+            self.write("root", "settings", channel="project-01")["settings"]["visitantes"], ["vera"]
+        )
+        visitor.find("#channels [href='#project-01'] svg")
+        click(head, "#settings-open", "#settings-private", "#settings-form footer button")
+        head.expect_text("#question").to_match(r"(?s) 2 .*vera")
+        self.check_screen(head, "reopen")
+        head.confirm()
+        head.wait_until_gone("dialog[open]")
+
     def test_course_link_creates_a_guest_who_becomes_a_member_and_back(self):
         head = self.head
         channels = [{"title": "News", "kind": "announcements"}, {"title": "Chat"}]
@@ -201,6 +232,7 @@ class GuestTests(SchoolCase):
         visitor.expect_text("#nothing").to_contain("guest")
         head.expect_all("#guests-open:not([hidden])").to_be_absent()
         self.close_dialogs()
+        self.close_and_reopen(visitor)
 
         click(visitor, "#new-message-open")
         fill(visitor, "dialog[open] .picker input", "ROOT,")

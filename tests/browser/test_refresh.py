@@ -102,6 +102,7 @@ class RefreshTests(BrowserCase):
         ana = self.ana
         for channel in ("grades", "party"):
             self.write("channel", user="ana", channel=channel, private=True)
+        self.write("publish", user="ana", channel="party", message="Cake")  # so that making it public asks
         self.open_channel("party")
         ana.find("#text").send_keys("erased", Keys.CONTROL, "a", Keys.NULL, Keys.BACKSPACE)
         self.open_channel("grades")

@@ -57,6 +57,7 @@ create [--private] [--announcements] [--threads] novo
 channel [--yes] extra delete
 channel [--only role=aluno] [--columns name=next] extra member -
 channel [--keep-webhooks] 7A remove bia
+channel [--keep-guest bia] geral private
 space list [--all]
 space remove [--dry-run] [--keep-webhooks] 7A bia
 space remove [--only role=aluno] [--columns name=next] 7A -

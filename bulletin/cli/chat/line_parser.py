@@ -26,12 +26,15 @@ from bulletin.runtime.short_codes import expand_short_codes
 OPTIONAL_CHANNEL: Final = attrs.evolve(CHANNEL, optional=True)
 OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)
 USERS: Final = attrs.evolve(USER, many=True)
+OPTIONAL_USERS: Final = attrs.evolve(USERS, optional=True)
 TEXT: Final = POST_TEXT
 OPTIONAL_TEXT: Final = attrs.evolve(TEXT, optional=True)
 PATH: Final = Argument(N_("FILE"), "paths", FILE.kind)
 POST: Final = Argument(N_("#NUMBER"), "seq", OptionType(int), optional=True)
 COUNT: Final = Argument(N_("NUMBER"), "number", OptionType(int), optional=True)
 """An optional count, which is parsed from the end of the line before any other argument."""
+CONFIRMATION: Final = Argument("--yes", "yes", OptionType(bool), optional=True)
+"""The answer to a command's question, which is parsed from the end of the line too."""
 
 COMPLETIONS_MAX: Final = 50
 """The maximum number of names that tab completion offers at once."""
@@ -249,11 +252,11 @@ def _parse_arguments(command: Command, rest: str, language: Language) -> dict[st
     """
     values, missing = command.defaults(), False
     arguments = list(command.arguments)
-    if COUNT in arguments:
-        arguments.remove(COUNT)
-        match = re.search(r"(?:^|\s)([0-9]{1,9})\s*$", rest)
-        if match:
-            values[COUNT.key], rest = int(match[1]), rest[: match.start()]
+    for trailing, pattern in (COUNT, "[0-9]{1,9}"), (CONFIRMATION, CONFIRMATION.name):
+        if trailing in arguments:
+            arguments.remove(trailing)
+            if match := re.search(rf"(?:^|\s)({pattern})\s*$", rest):
+                values[trailing.key], rest = trailing.kind.parse(match[1]), rest[: match.start()]
     for argument in arguments:
         is_last = argument is arguments[-1]
         if argument.is_text or argument.many:

@@ -16,11 +16,13 @@ from bulletin.cli.arguments import CHANNEL, EMOJI, NAME_WORDS, NUMBER, USER, WHE
 from bulletin.cli.chat import later_commands
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
+    CONFIRMATION,
     COUNT,
     FIRST_COMMANDS,
     OPTIONAL_CHANNEL,
     OPTIONAL_TEXT,
     OPTIONAL_USER,
+    OPTIONAL_USERS,
     PATH,
     POST,
     TEXT,
@@ -39,6 +41,7 @@ from bulletin.cli.chat.line_parser import (
 from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.retrying_client import LOOKUP_WAIT_SECONDS
 from bulletin.cli.chat.session import Session
+from bulletin.cli.consequences import ASKING_SUBCOMMANDS, Question
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
@@ -224,19 +227,32 @@ def _add_channel_command(change: str, portuguese: str, *aliases: str, name: str 
     """Register a slash command that applies a subcommand of ``channel`` to the current channel."""
     parameters, summary = CHANNEL_SUBCOMMANDS[change]
 
-    async def run(session: Session, user: str | tuple[str] = "", **values: Any) -> None:
+    async def run(session: Session, user: str | tuple[str] = "", *, yes: bool = False, **values: Any) -> None:
+        async def confirm(question: Question) -> None:
+            if yes or not (question.stops_scripts or session.is_interactive):
+                return
+            if question.drops_guests:
+                hint = N_("To keep some of them, name them: {usage}")
+                session.show.notice(hint, usage=session.show.usage(change))
+            words = session.show.command(change), *values.values(), *(user or ()), CONFIRMATION.name
+            raise UserError(N_("Nothing was changed yet. To go ahead, type: {line}"), line=" ".join(words))
+
         channel = session.outbox.require_channel()
-        if isinstance(user, tuple):
+        if user and isinstance(user, tuple):
             users = await split_names(session, *user)
         else:
-            users = [await session.board.resolve_user(user)] if user else []
+            users = [await session.board.resolve_user(str(user))] if user else []
         if values.get("TEXT") == "-":
             values["TEXT"] = ""
-        await moderation.apply_subcommand(session, channel, change, values, users)
+        await moderation.apply_subcommand(session, channel, change, values, users, confirm=confirm)
         await _print_settings(session)
 
     known = {"USER": USER, "USER…": USERS}
-    arguments = (known.get(each) or Argument(each, each, is_text=each == "TEXT") for each in parameters)
+    arguments = [known.get(each) or Argument(each, each, is_text=each == "TEXT") for each in parameters]
+    if change == "private":
+        arguments.append(OPTIONAL_USERS)  # the guests who stay
+    if change in ASKING_SUBCOMMANDS:
+        arguments.append(CONFIRMATION)
     command(portuguese, name or change, summary, *arguments, aliases=aliases)(run)
 
 

@@ -21,6 +21,7 @@ from bulletin.core.operations.logins import EndLogins, LoginExtended
 from bulletin.core.operations.people import OpenGroup
 from bulletin.core.operations.polls import CastVote, CreatePoll
 from bulletin.core.operations.removal import PreviewRemoval
+from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.spaces import CreateSpace, ListSpaces, SetRoles
 from bulletin.core.operations.sso import SsoLogin, SsoResult
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write
@@ -65,6 +66,7 @@ _LIST_FIELDS: Final = {
     SetRoles.operation: (*_ROLE_LISTS, "remover", "remove"),
     OpenGroup.operation: ("membros", "members"),
     PreviewRemoval.operation: ("membros", "members"),
+    SetSetting.operation: ("manter_visitantes", "keep_guests"),
 }
 """The names of the field that a form repeats for each item of a list."""
 

@@ -367,7 +367,7 @@ class ModerationTests(AuthenticatedTestCase):
         self.assertNotIn("alheio", "".join(self.lines))
         self.type("/moderador bob", seconds=1)
         self.assertEqual(self.board.settings.get(ROLE, "geral", "bob"), "moderador")
-        self.type("/remove bob", "/public", seconds=1)
+        self.type("/remove bob", "/public --yes", seconds=1)
         self.assertIsNone(self.board.settings.get(ROLE, "geral", "bob"))
         self.assertIsNone(self.board.settings.get(PRIVATE, "geral", ""))
 

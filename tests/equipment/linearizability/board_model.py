@@ -1198,12 +1198,17 @@ class BoardModel:
         return self._compare_group_read(query, result, reader)
 
     def _channels_of(self, reader: str) -> list[str]:
-        """Return all channels except other people's group conversations. A guest gets only those with a role."""
-        get, is_guest = self.accounts.get, self.accounts.is_guest(reader)
+        """Return all channels except other people's group conversations.
+
+        On an invite-only board, only administrators get the channels that they can't read.
+        """
+        get = self.accounts.get
+        lists_all = get("politica") != "convite" or reader in self.accounts.administrators
         return [
             name
             for name in self.channels
-            if not (is_guest or get("grupo", name)) or get("papel", name, reader)
+            if get("papel", name, reader)
+            or (not get("grupo", name) and (lists_all or self.accounts.can_read_channel(reader, name)))
         ]
 
     def _compare_group_read(self, query: Query, result: Result, reader: str) -> str | None:

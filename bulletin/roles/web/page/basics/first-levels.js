@@ -3,4 +3,5 @@
 
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
+  preview_change: 27,
 };

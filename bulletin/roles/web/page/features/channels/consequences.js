@@ -1,26 +1,89 @@
 // @ts-check
 // Says what changes of a channel's settings would do that can't simply be taken back.
 
+import { read } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { displayName } from '../../model/names/directory.js';
 import { say } from './sentences.js';
 
 /**
- * @param {{setting: SettingName, value: any}[]} changes
- * @param {ChannelSettings} settings As they are now.
- * @param {import('../../state/store.js').Store} board
- * @returns {string[]} Empty if no confirmation is needed.
+ * @typedef {import('../../state/store.js').Store} Store
+ * @typedef {{setting: SettingName, value: any}} Change
+ * @typedef {Pick<Requests.PreviewChange, 'private' | 'keep_days'>} Wanted
  */
-export function consequences(changes, { papel: roles = {}, guardar_dias: days }, board) {
-  return changes.flatMap(({ setting, value }) => {
-    if (setting === 'guardar_dias' && value && value < (days ?? Infinity)) {
-      return say('deletesOlder', { count: value });
-    }
-    if (setting !== 'privado') return [];
-    if (!value) return say('becomesPublic');
-    const count = board.others()
-      .filter((user) => !Object.hasOwn(roles, user) && !board.profiles.get(user)?.guest).length;
-    return [
-      say('becomesPrivate', { count: board.directory.isComplete ? count : say('allOthers') }),
-      ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')]),
-    ];
-  });
+
+/**
+ * @param {Store} board
+ * @param {string} channel
+ * @param {Wanted} wanted
+ * @returns {Promise<Partial<Replies.Consequences>>}
+ */
+async function preview(board, channel, wanted) {
+  if (wanted.private === undefined && !wanted.keep_days) return {};
+  // Level 26 can't tell whether any posts are concerned, and it drops no guests.
+  if (!board.supports('preview_change')) {
+    return { publishes: wanted.private === false, deletes: Boolean(wanted.keep_days) };
+  }
+  return read('preview_change', { channel, ...wanted });
+}
+
+/** @param {Partial<Replies.Consequences>} found */
+function sentencesAboutThePast(found) {
+  const { published_posts: published, deleted_posts: deleted, exposed_to_guests: guests = [] } = found;
+  return [
+    found.publishes && (published ? say('publishesPosts', { number: published }) : say('becomesPublic')),
+    guests.length > 0 && say('guestsSeeMembers', { names: guests.map(displayName).join(', ') }),
+    found.deletes && (deleted ? say('deletesPosts', { number: deleted }) : say('deletesOlder')),
+  ].filter((sentence) => sentence !== false && sentence !== undefined);
+}
+
+/**
+ * @param {Store} board
+ * @param {ChannelSettings} settings
+ */
+function sentencesAboutClosing(board, { papel: roles = {} }) {
+  const count = board.others()
+    .filter((user) => !Object.hasOwn(roles, user) && !board.profiles.get(user)?.guest).length;
+  return [
+    say('becomesPrivate', { count: board.directory.isComplete ? count : say('allOthers') }),
+    ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')]),
+  ];
+}
+
+/**
+ * Returns a checkbox for each guest who would lose access, and a function that returns the ticked ones.
+ * @param {string[]} guests
+ */
+function guestOffer(guests) {
+  const boxes = guests.map((value) => element('input', { type: 'checkbox', value }));
+  const ticks = boxes.map((box) =>
+    element('label', { className: 'tick' }, box, element('bdi', {}, displayName(box.value))));
+  const section = element('fieldset', { id: 'kept-guests', className: 'ticks' },
+    element('legend', {}, say('keepGuests')), ...ticks);
+  return {
+    /** @type {HTMLElement[]} */
+    details: guests.length ? [section] : [],
+    kept: () => boxes.filter((box) => box.checked).map((box) => box.value),
+  };
+}
+
+/**
+ * Returns the `help` and the `details` of the question to ask. If `help` is empty, none is needed.
+ * `answered` returns the changes, completed by what the user has ticked.
+ * @param {Store} board
+ * @param {string} channel
+ * @param {ChannelSettings} settings As they are now.
+ * @param {Change[]} changes
+ */
+export async function consequences(board, channel, settings, changes) {
+  const values = Object.fromEntries(changes.map(({ setting, value }) => [setting, value]));
+  const found = await preview(board, channel, { private: values.privado, keep_days: values.guardar_dias });
+  const sentences = values.privado ? sentencesAboutClosing(board, settings) : [];
+  const { details, kept } = guestOffer(found.dropped_guests ?? []);
+  return {
+    help: [...sentences, ...sentencesAboutThePast(found)].join('\n\n'),
+    details,
+    answered: () =>
+      changes.map((change) => (change.setting === 'privado' ? { ...change, keep_guests: kept() } : change)),
+  };
 }

@@ -30,8 +30,8 @@ export const say = spaceSentenceTable({
   nameTaken: 'Somebody here is called {name}. Choose another name for the webhook.',
   becomesPublic:
     'Everybody on the board will be able to read all its posts and files, including the earlier ones.',
-  becomesPrivate: 'Only people who were added by name will be able to read it. People who lose access: ' +
-    '{count}. To keep somebody in, first use “Add” under “Members”.',
+  becomesPrivate: 'Only people who were added by name will be able to read it. Members of the board ' +
+    'who lose access: {count}. To keep somebody in, first use “Add” under “Members”.',
   allOthers: 'everybody else on the board',
   findMember: 'Find a member',
   memberCount: 'Members ({count})',
@@ -47,7 +47,13 @@ export const say = spaceSentenceTable({
   publicWithGuests: 'All members of the board can read it, and the guests who were added.',
   allAreMembers: 'All members of the board are in this channel.',
   locksYouOut: 'You were not added, so you will lose access too.',
-  deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
+  deletesOlder: 'Older posts will be permanently deleted, with their files.',
+  deletesPosts: ['{number} older post will be permanently deleted, with its files.',
+    '{number} older posts will be permanently deleted, with their files.'],
+  publishesPosts: ['Everybody on the board will be able to read the {number} earlier post, with its files.',
+    'Everybody on the board will be able to read the {number} earlier posts, with their files.'],
+  guestsSeeMembers: 'These guests will see the names of all members: {names}.',
+  keepGuests: 'Its guests will lose access too. Tick those who should stay:',
 }, {
   leaveSpaceHelp: 'a class|You lose access to all its channels.',
   deleteSpace: 'Delete class',

@@ -83,7 +83,7 @@ export class Settings {
     find('settings-edit').textContent = say(owns ? 'editChannel' : 'editTopic');
     for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
     const [{ isRestricted }, isReadOnly] = [this.board, Boolean(this.topic.contactNotice)];
-    find('settings-private').parentElement.hidden ||= isRestricted;
+    find('settings-private').parentElement.hidden ||= isRestricted || Boolean(this.board.settings.visitante && settings.privado);
     find('settings-name').parentElement.hidden ||= isRestricted && isReadOnly;
     find('settings-topic').parentElement.hidden = isRestricted && isReadOnly;
     find('settings-edit').hidden ||= isRestricted && isReadOnly;
@@ -135,12 +135,14 @@ export class Settings {
   /** The form is read before the first request: afterwards it may show another channel. */
   async #save(channel) {
     const changes = this.#changes(channel);
-    const send = () => this.#apply(channel, changes);
-    const help = consequences(changes, this.topic.settings, this.board).join('\n\n');
+    const { help, details, answered } = await consequences(this.board, channel, this.topic.settings, changes);
+    const send = () => this.#apply(channel, answered());
+    if (!help) return send();
     const name = this.board.shown(`#${channel}`);
     const texts = { title: say('saveQuestion', { name }), help, button: say('save') };
-    if (help) question({ ...texts, send, isDestructive: true });
-    else await send();
+    question({ ...texts, details, send, isDestructive: true });
+    // The form lost the focus while the board was asked, and `attempt` can return it only after the question.
+    await new Promise((resolve) => find('question').addEventListener('close', resolve, { once: true }));
   }
 
   async #apply(channel, changes) {
