@@ -239,6 +239,7 @@ services:
       BULLETIN_PROXY: tcp://proxy:5558
       BULLETIN_USER: ${BULLETIN_USER:-}
       BULLETIN_LANG: ${BULLETIN_LANG:-}
+      BULLETIN_PLAINTEXT: "yes"  # the network to the broker never leaves this machine
       BULLETIN_PREFIX: docker compose run --rm --entrypoint env cliente
     restart: unless-stopped  # after /quit, the next "docker attach" finds a new chat
     attach: false  # keeps the chat out of the output of "up"

@@ -9,6 +9,7 @@
     command_runner, foreground_job    run one command, and set the exit status
     command_job                       what ``--yes`` answers
     connect, connect_address, login   saving a board; choosing its transport; passwords and devices
+    plaintext                         asks before a password crosses a network unencrypted
     take_back                         revoking bots, webhooks and links after a new password
     posting, reading, polls           write posts; show and follow them; vote
     later, times                      saved and scheduled posts; reading and describing their times

@@ -11,6 +11,7 @@ from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, complete_co
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import Option
 from bulletin.runtime.text_input import is_terminal, stdin_closed_error
 
 
@@ -18,7 +19,7 @@ class Options(CommandParser):
     """The options of ``bulletin-client``."""
 
     entries: ClassVar[Sequence[Entry]] = CLIENT_ENTRIES
-    table: ClassVar = (*CONNECTION_OPTIONS, LANG, JSON, EXACT)
+    table: ClassVar[Sequence[Option]] = (*CONNECTION_OPTIONS, LANG, JSON, EXACT)
     purpose: ClassVar[str] = N_(
         "Posts and reads, with commands or in a chat. It needs a running board's broker and proxy."
     )

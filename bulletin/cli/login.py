@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 from bulletin.cli.arguments import USER
 from bulletin.cli.output import CommandContext, describe_refusal, format_time
 from bulletin.cli.parser import Argument, command
+from bulletin.cli.plaintext import PlaintextGuard
 from bulletin.cli.start_advice import AWAITS_SETUP
 from bulletin.cli.take_back import review_grants
 from bulletin.client.api import Board
@@ -52,6 +53,8 @@ class PasswordPrompter(Protocol):
     line without echo, and returns an empty string if the user cancels, or skips an optional one. The other methods report errors and
     progress.
     """
+
+    guard: PlaintextGuard
 
     @property
     def is_interactive(self) -> bool: ...
@@ -107,7 +110,14 @@ class LoginPrompt:
         :param change: whether to change the password.
         :param invite: the invitation code of a new user.
         :returns: the result of the login, or None if the user cancelled.
+        :raises UserError: the password would cross a network unencrypted, and the user has not agreed.
         """
+        guard = self._prompter.guard
+        await guard.require_consent()
+        with guard.sending_password():
+            return await self._ask_and_log_in(change=change, invite=invite)
+
+    async def _ask_and_log_in(self, *, change: bool, invite: str | None) -> LoggedIn | None:
         prompter, board = self._prompter, self._board
         has_password = invite is None and await board.has_password()
         if (
@@ -208,6 +218,7 @@ class TerminalPrompter:
         self._passwords = list(passwords)
         self.is_interactive = can_prompt() and not self._passwords
         self.report_progress = self.report_error = client.show.notice
+        self.guard = PlaintextGuard(client, client.show, client.ask_yes_or_no)
 
     async def ask_secret(self, template: str, *, is_optional: bool = False, **values: str) -> str:
         if self._passwords:
@@ -317,7 +328,8 @@ async def login(
         show.say(message, user=name)
     show.record(user=client.board.user, existente=result.existing, **({"token": token} if token else {}))
     if changed_to and unlink:
-        await client.board.end_logins(unlink_password=changed_to[0])
+        with prompter.guard.sending_password():
+            await client.board.end_logins(unlink_password=changed_to[0])
         show.notice(N_("No identity is linked to your account now."))
     if changed_to:
         await review_grants(client, revoke_all=revoke_all, is_interactive=prompter.is_interactive)

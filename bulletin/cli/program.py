@@ -27,16 +27,21 @@ from bulletin.client.options import has_token_but_no_user
 from bulletin.core.errors import N_
 from bulletin.runtime.environment import read_variable
 from bulletin.runtime.linux_only import require_linux
-from bulletin.runtime.option_types import Option
+from bulletin.runtime.option_types import FLAG, Option
 
 LOGFILE: Final = "--logfile"
 """The option that writes a log for debugging. It must come before all other options."""
+
+PLAINTEXT: Final = Option(
+    "plaintext", FLAG, N_("send a password to another machine without encryption, and without asking")
+)
 
 
 class Options(ClientOptions):
     """The options of ``bulletin`` for the client's commands."""
 
     entries: ClassVar = (CONNECT, *CLIENT_ENTRIES)
+    table: ClassVar = (*ClientOptions.table, PLAINTEXT)
     missing_user_message: ClassVar[str] = N_("this command needs your name. First run: {login} NAME")
     has_options_to_save = False
     """Whether the command line has any of `SAVED_OPTIONS`, which ``bulletin connect`` saves for later use."""

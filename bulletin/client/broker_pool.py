@@ -96,6 +96,8 @@ class BrokerPool:
         *,
         has_one_machine: bool = False,
     ) -> None:
+        self.uses_other_machines = True
+        """While this is false, requests go only to the configured brokers."""
         self._label = label
         self._may_find_others = not has_one_machine or len(configured) > 1
         self._role = role
@@ -154,6 +156,8 @@ class BrokerPool:
     def send(self, broker: int, body: bytes) -> None:
         if broker not in self._links:
             return  # it was the last usable broker, and the caller retries
+        if not (self.uses_other_machines or broker in self._configured or body is MACHINES_REQUEST):
+            return  # the caller retries with the next broker
         if body is not MACHINES_REQUEST and not self._may_use(broker):
             self._links[broker].has_withheld = True
             return

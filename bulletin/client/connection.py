@@ -1,7 +1,8 @@
 """A client's connection to a board: the sockets and the timer that drive a `Caller` and a `Reader`."""
 
 import os
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
@@ -107,6 +108,8 @@ class ConnectionSettings:
     :param timeout: the request timeout, in seconds.
     :param token: the token from a login with a password, or None.
     :param state: the folder in which to remember the addresses of the board's other machines, or None.
+    :param addresses: the brokers as the user gave them, without the offset of the encrypted ports. They
+        identify the board in what is saved, so that a login lasts when a board key is added.
     """
 
     brokers: tuple[str, ...]
@@ -114,6 +117,7 @@ class ConnectionSettings:
     timeout: float
     token: str | None = attrs.field(default=None, repr=False)
     state: Path | None = None
+    addresses: tuple[str, ...] = attrs.Factory(lambda self: self.brokers, takes_self=True)
 
     @property
     def uses_web(self) -> bool:
@@ -127,7 +131,7 @@ def connection_settings(options: Mapping[str, Any], timeout: float) -> Connectio
         brokers, proxies = tuple(map(encrypted_endpoint, brokers)), tuple(map(encrypted_endpoint, proxies))
     # Only a user's programs have a state folder. Services discover the machines again at each start.
     state = state_folder(getattr(options, "environment", os.environ)) if "user" in options else None
-    return ConnectionSettings(brokers, proxies, timeout, options.get("token"), state)
+    return ConnectionSettings(brokers, proxies, timeout, options.get("token"), state, options["broker"])
 
 
 class BoardConnection:
@@ -236,6 +240,18 @@ class BoardConnection:
         self.clock = self.caller.clock = main.clock
         self._label, self.has_one_machine = label, main.has_one_machine
         self.open()
+
+    @contextmanager
+    def without_other_machines(self) -> Iterator[None]:
+        """Send requests only to the configured brokers, and to none that the board has announced."""
+        if not isinstance(pool := self._pool, BrokerPool):  # Over HTTP, a client learns of no others.
+            yield
+            return
+        pool.uses_other_machines = False
+        try:
+            yield
+        finally:
+            pool.uses_other_machines = True
 
     def close(self) -> None:
         """Drop all pending requests. The role closes the sockets."""

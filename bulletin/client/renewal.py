@@ -42,7 +42,7 @@ class LoginRenewal:
         link, now = self._link, self._role.now().monotonic
         if not link.caller.token:
             return False
-        saved = self._config.token_file(link.user(), link.settings.brokers)
+        saved = self._config.token_file(link.user(), link.settings.addresses)
         if saved.load() == link.caller.token:
             return saved.begin_renewal(time.time())
         if now - self._renewed_at < TOKEN_RENEWAL_INTERVAL_SECONDS:

@@ -30,6 +30,11 @@ class RenewalTests(CoreCommandTestCase):
             self.run_command("channels")
             self.assertEqual(self.renewals(), expected)
 
+    def test_a_command_with_a_board_key_renews_too(self):
+        self.age_token(8)
+        self.run_command("channels", "--board-key", "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD")
+        self.assertEqual(self.renewals(), 1)
+
     def test_a_command_that_keeps_running_renews_too(self):
         self.board.write("geral", "oi")
         self.begin("tail", "geral")

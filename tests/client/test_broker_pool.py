@@ -77,6 +77,14 @@ class BrokerPoolTests(SynchronousTestCase):
         self.call()
         self.assertEqual(self.asked_within(RESEND_TIMEOUT_SECONDS), [NAMED, TWO])
 
+    def test_other_machines_get_no_request_while_they_are_excluded(self):
+        self.connect(NAMED)
+        self.connect(TWO)
+        with self.link.without_other_machines():
+            self.call()
+            self.assertEqual(self.asked_within(10), [NAMED])
+        self.assertEqual(self.asked_within(10), [NAMED, TWO])
+
     def test_new_client_uses_a_remembered_machine_soon_if_the_configured_one_is_down(self):
         self.connect(NAMED)
         self.start_client()

@@ -50,7 +50,8 @@ class ConnectionTests(SynchronousTestCase):
             (WEB, "key", WEB, PROXY),
         ):
             self.assertEqual(
-                settings_of(broker, key), connection.ConnectionSettings((brokers,), (proxies,), 7.0, "t")
+                settings_of(broker, key),
+                connection.ConnectionSettings((brokers,), (proxies,), 7.0, "t", addresses=(broker,)),
             )
 
     def test_subscriptions_move_to_the_proxies_that_the_board_names(self):

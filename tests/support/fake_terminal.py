@@ -74,7 +74,7 @@ class FakeTerminal:
         if self.session is not None and self.session.has_quit:
             self.stop()
 
-    def ask_secret(self, question):
+    def ask_secret(self, question, **_how):
         self.questions.append(question)
         self.pending_secret = Deferred()
         return self.pending_secret

@@ -19,6 +19,7 @@ from bulletin.client.connection import Refused
 from bulletin.core.board.text import validation
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code, Refusal
+from bulletin.i18n import UserError
 from bulletin.runtime.text_input import at_terminal, read_lines
 
 if TYPE_CHECKING:
@@ -113,26 +114,32 @@ async def run_interactive(client: CommandRunner) -> int:
 
 
 async def _run_prompt(session: Session, screen: Terminal) -> Refused | None:
-    """Run a session at the prompt. Return the refusal if the login fails, or else None."""
-    refusals: list[Refused] = []
+    """Run a session at the prompt. Return the refusal if the login fails, or else None.
+
+    :raises UserError: the user has declined to send a password unencrypted.
+    """
+    failures: list[Refused | UserError] = []
 
     async def start_session() -> None:
         try:
             await session.start()
-        except Refused as refused:
-            refusals.append(refused)
+        except (Refused, UserError) as error:
+            failures.append(error)
             await from_asyncio(screen.stop())
 
     session.board.start(start_session())
     try:
-        if not refusals:
+        if not failures:
             await from_asyncio(screen.read_lines(session, session.history_file()))
-        if not refusals:
+        if not failures:
             await session.close(EXIT_GRACE_SECONDS)
             report_unsent(session.client, session)
     finally:
         session.save_state()
-    return refusals[0] if refusals else None
+    failure = next(iter(failures), None)
+    if isinstance(failure, UserError):
+        raise failure
+    return failure
 
 
 def report_unsent(client: CommandRunner, session: Session) -> None:

@@ -38,9 +38,11 @@ from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import load_page_url, shown_name
+from bulletin.cli.plaintext import PlaintextGuard
 from bulletin.client.config import TokenFile, account_key
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
+from bulletin.core.input_checks.yes_no import YES_ANSWERS
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.replies import ChannelNames, LoggedIn
 from bulletin.core.operations.table import ReadLevel
@@ -84,11 +86,12 @@ class Session:
         self.board = client.board = RetryingClient(client.link, show, outage_monitor, exact=exact)
         self.board.secret = client.options.secret or token_hex()
         self.is_interactive = self.board.is_interactive
+        self.guard = PlaintextGuard(client, show, self._ask_yes_or_no)
         self.login_prompt = LoginPrompt(self.board, self)
         folder = state_folder(client.options.environment)
         key = account_key(show.user, client.link.settings.brokers)
         self._state = LocalState(folder, key)
-        self._token_file = TokenFile(folder, key)
+        self._token_file = TokenFile(folder, account_key(show.user, client.link.settings.addresses))
         if client.link.caller.token is None:
             client.link.caller.token = self._token_file.load()
         self.people = People(self.board)
@@ -351,6 +354,12 @@ class Session:
         del is_optional  # a session accepts an empty answer to every question
         screen = self.show.screen
         return "" if screen is None else await screen.ask_secret(self.show.translate(template, **values))
+
+    async def _ask_yes_or_no(self, question: str) -> bool:
+        if (screen := self.show.screen) is None:
+            return False
+        answer = await screen.ask_secret(self.show.translate(question), is_hidden=False)
+        return answer.strip().lower() in YES_ANSWERS
 
     def end_secret(self) -> None:
         """Return from the password prompt to normal input."""

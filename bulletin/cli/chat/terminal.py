@@ -111,6 +111,7 @@ class _SecretPrompt:
     question: str
     answered: Deferred[str]
     line: Document
+    is_hidden: bool
 
 
 class Terminal:
@@ -153,9 +154,10 @@ class Terminal:
             else:
                 app.invalidate()
 
-    def ask_secret(self, question: str) -> Deferred[str]:
+    def ask_secret(self, question: str, *, is_hidden: bool = True) -> Deferred[str]:
         """Replace the prompt with a password prompt until `end_secret` is called.
 
+        :param is_hidden: False shows what is typed, for a question about the password.
         :returns: a Deferred for the answer, which is empty if the user cancels.
         """
         assert self._prompt is not None
@@ -164,7 +166,7 @@ class Terminal:
             self._prompt.default_buffer.reset()
         else:  # keys typed between two prompts belong to the new answer
             line = self._secret.line
-        self._secret = _SecretPrompt(question, Deferred(), line)
+        self._secret = _SecretPrompt(question, Deferred(), line, is_hidden)
         self.redraw()
         return self._secret.answered
 
@@ -231,7 +233,7 @@ class Terminal:
             completer=ConditionalCompleter(SessionCompleter(session), ~is_secret),
             complete_while_typing=False,
             erase_when_done=True,
-            is_password=is_secret,
+            is_password=Condition(lambda: self._secret is not None and self._secret.is_hidden),
             key_bindings=self._key_bindings(),
             input=self._input,
             output=self._output,

@@ -187,6 +187,9 @@ class ExportDirectory:
         except ValueError, KeyError, TypeError:
             raise self._foreign_file_error(MANIFEST) from None
         earlier_id = manifest.get("board_id")
+        if self._board_id and not earlier_id and source["user"] == self._source["user"]:
+            self._move_aside()  # The board may have been restored since.
+            return
         if earlier_id and earlier_id != self._board_id:
             template = N_(
                 "{directory} holds an export of another board, or of this one before it was restored. It may "
@@ -205,8 +208,6 @@ class ExportDirectory:
                 N_("{directory} holds an export of another user or board. Choose another directory."),
                 directory=str(self.root),
             )
-        if self._board_id and not earlier_id:  # The board may have been restored since.
-            self._move_aside()
 
     def _move_aside(self) -> None:
         """Move the export into a folder. The root itself may be a mount point, or hold other files.

@@ -84,7 +84,7 @@ async def _open_directory(host: CommandContext, root: Path) -> ExportDirectory:
     board = host.board
     # A cursor has the board's id, and every reader gets one, also over HTTP.
     board_id, _ = split_cursor((await board.ask(ListUpdates(ReadLevel.LINEARIZABLE), Updates)).cursor)
-    directory = ExportDirectory(root, ",".join(sorted(board.link.settings.brokers)), board.user, board_id)
+    directory = ExportDirectory(root, ",".join(sorted(board.link.settings.addresses)), board.user, board_id)
     if directory.moved_to:
         message = N_(
             "The earlier export was moved to {directory}, because an older version wrote it. It may have "

@@ -86,15 +86,10 @@ def next_steps(
     :param addresses: this machine's addresses, or empty if other machines cannot connect.
     :param is_closed: whether the board refuses everybody until it is set up.
     """
-    port = "" if options["base-port"] == DEFAULT_BASE_PORT else f":{options['base-port']}"
-    keys = for_clients(options["keys"])
-    key = "" if keys is None else f" --board-key {keys.public.decode()}"
-    bulletin = shlex.quote(invocation.installed_program(invocation.BULLETIN))
-    address = shlex.quote(f"{(*addresses, HOST)[0]}{port}")  # shells expand the brackets of IPv6
     commands = [
         "Or type in another terminal:",
-        f"  {bulletin} connect {address}{key} --user ana",
-        f"  {bulletin} chat",
+        f"  {connect_command(options, addresses)}",
+        f"  {_program()} chat",
     ]
     if is_closed:
         commands = [
@@ -108,6 +103,19 @@ def next_steps(
             *commands,
         ]
     )
+
+
+def connect_command(options: Mapping[str, Any], addresses: Sequence[str]) -> str:
+    """Return the command that connects a terminal to the board, with encryption if the board offers that."""
+    port = "" if options["base-port"] == DEFAULT_BASE_PORT else f":{options['base-port']}"
+    keys = for_clients(options["keys"])
+    key = "" if keys is None else f" --board-key {keys.public.decode()}"
+    address = shlex.quote(f"{(*addresses, HOST)[0]}{port}")  # shells expand the brackets of IPv6
+    return f"{_program()} connect {address}{key} --user ana"
+
+
+def _program() -> str:
+    return shlex.quote(invocation.installed_program(invocation.BULLETIN))
 
 
 def is_terminal() -> bool:

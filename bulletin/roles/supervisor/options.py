@@ -129,8 +129,8 @@ class Options(ProgramOptions):
         Option(
             "open",
             FLAG,
-            "accept browsers and clients from other machines; the board is then closed until the setup link "
-            "or the 'policy' command is used",
+            "accept browsers and clients from other machines, and offer the encrypted client ports too; the "
+            "board is then closed until the setup link or the 'policy' command is used",
         ),
         Option(
             "join",
@@ -144,8 +144,9 @@ class Options(ProgramOptions):
         ADVERTISE,
         attrs.evolve(
             KEYS,
-            doc=f"the board's key file, or none; by default the file {layout.KEYS_FILE} in --data. Without that, "
-            f"the board protects only its internal ports, with the file {INTERNAL_KEYS_FILE}",
+            doc=f"the board's key file, or none; by default the file {layout.KEYS_FILE} in --data, which --open "
+            "creates. Without that file, the board protects only its internal ports, with the file "
+            f"{INTERNAL_KEYS_FILE}",
         ),
         ENCRYPTED_ONLY,
         Option(
@@ -223,7 +224,7 @@ class Options(ProgramOptions):
         if self.topology is not None:
             identity.reset_foreign_reference(directory, self.topology)
         self._reserve_ports(is_new=is_new)
-        self._use_internal_keys()
+        self._create_missing_keys()
         if is_new:  # write nothing else for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))
         self._store_shared_options(shared)
@@ -234,17 +235,31 @@ class Options(ProgramOptions):
         path = self["data"] / layout.KEYS_FILE
         if self["keys"] is None and "keys" not in self.explicit and exists(path):
             self["keys"] = read_key_file(path)
-        if self["encrypted-only"] and for_clients(self["keys"]) is None:
+        if self["encrypted-only"] and not self._encrypts_clients():
             create = invocation.command(invocation.ADMIN, "keys", data=self["data"])
             raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
 
-    def _use_internal_keys(self) -> None:
-        """Without other keys, these keep the machine's other users from joining with roles of their own."""
-        if self["keys"] is not None or "keys" in self.explicit:
+    def _lacks_keys(self) -> bool:
+        return self["keys"] is None and "keys" not in self.explicit
+
+    def _encrypts_clients(self) -> bool:
+        """Return whether the board will have encrypted client ports, once its missing keys are created."""
+        return bool(self["open"]) if self._lacks_keys() else for_clients(self["keys"]) is not None
+
+    def _create_missing_keys(self) -> None:
+        """Keys keep the machine's other users from joining with roles of their own.
+
+        With ``--open`` they also encrypt clients' connections, so that no password needs to cross the network
+        in clear text.
+        """
+        if not self._lacks_keys():
             return
-        path = self["data"] / INTERNAL_KEYS_FILE
+        is_internal = not self._encrypts_clients()
+        path = self["data"] / (INTERNAL_KEYS_FILE if is_internal else layout.KEYS_FILE)
         try:
-            self["keys"] = read_key_file(path) if exists(path) else create_key_file(path, is_internal=True)
+            self["keys"] = (
+                read_key_file(path) if exists(path) else create_key_file(path, is_internal=is_internal)
+            )
         except OSError as error:
             raise UsageError(
                 "{path} cannot be written: {why}. If the disk is full, start once with --keys none, and free "
@@ -457,7 +472,8 @@ class Options(ProgramOptions):
         servers, base = self["servers"], self["base-port"]
         web, http = self["web-port"], self["http-base-port"]
         has_agent = is_joining or self.topology is not None
-        ports = required_ports(servers, base, with_keys=has_agent or for_clients(self["keys"]) is not None)
+        with_keys = has_agent or self._encrypts_clients()
+        ports = required_ports(servers, base, with_keys=with_keys)
         wanted = [("base", port) for port in (*ports, *(layout.agent_ports(base) if has_agent else ()))]
         wanted += [] if web is None else [("web", web)]
         wanted += (
@@ -480,7 +496,7 @@ class Options(ProgramOptions):
                 free = (
                     base
                     for base in range(6555, 65_000, 1000)
-                    if all(map(is_port_free, required_ports(servers, base)))
+                    if all(map(is_port_free, required_ports(servers, base, with_keys=with_keys)))
                 )
                 advice = next((f"choose another port: --base-port {each}" for each in free), advice)
             elif option == "base":

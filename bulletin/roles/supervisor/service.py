@@ -459,6 +459,9 @@ class Supervisor(Service):
         if self._options.get("hold-upgrade"):
             upgrade = invocation.command(invocation.ADMIN, "upgrade", data=self._data)
             self.report(f"To see whether an upgrade is held, and its next step, run: {upgrade}\n")
+        if is_closed and addresses:  # Below the QR code, the setup link takes this command's rows.
+            connect = banner.connect_command(self._options, addresses)
+            self.report(f"Once the board is set up, connect a terminal with:\n  {connect}\n")
         phones_can_connect = bool(addresses or self._options.get("address"))
         if phones_can_connect:
             self._write(banner.qr_code(link))

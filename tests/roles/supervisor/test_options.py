@@ -122,8 +122,15 @@ class OptionsTests(SynchronousTestCase):
         self.assertIn(" keys", self.usage_error("--encrypted-only"))
         self.assertEqual(self.parse()["keys"], first["keys"])
 
+    def test_open_board_creates_keys_for_clients_too_and_keeps_them(self):
+        self.parse_with_base_port().release()
+        first = self.parse("--open", "--encrypted-only")
+        first.release()
+        self.assertEqual((first["keys"].is_internal, first["keys"].file.name), (False, "keys"))
+        self.assertEqual(self.parse()["keys"], first["keys"])
+
     def test_operator_can_do_without_keys(self):
-        self.assertIsNone(self.parse_with_base_port("--keys=none")["keys"])
+        self.assertIsNone(self.parse_with_base_port("--keys=none", "--open")["keys"])
 
     def test_clock_offset_option_maps_server_numbers_to_seconds_and_rejects_invalid_pairs(self):
         options = self.parse_with_base_port("--clock-offset", "2=5,3=-0.25")

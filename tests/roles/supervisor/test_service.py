@@ -267,6 +267,16 @@ class SupervisorTests(SynchronousTestCase):
         self.machine.processes[SERVER1].end(-signal.SIGKILL)
         self.assertRegex(self.lines[-1], "^<4>server1 ")
 
+    def test_closed_board_on_a_network_prints_the_command_with_its_key(self):
+        async def announcement(_request, _page):
+            return setup_link.Announcement("The setup link", is_closed=True)
+
+        self.patch(setup_link, "announcement", announcement)
+        self.patch(banner, "external_addresses", lambda **_: ["10.0.0.1"])
+        self.start_with(open=True, keys=KEYS)
+        self.become_ready()
+        self.assertIn(" connect 10.0.0.1 --board-key public ", self.output_during(1))
+
     def test_setup_link_is_the_last_link_and_on_a_terminal_it_replaces_the_table(self):
         for is_terminal in (True, False):
             self.stop()
