@@ -211,6 +211,8 @@ services:
     profiles: [restore]
     entrypoint: [bulletin, --data, /var/lib/bulletin, restore, --into-pool, --yes]
     command: [/var/backups/bulletin]
+    environment:
+      BULLETIN_PREFIX: docker compose exec servidor
     volumes:
       - servidor:/var/lib/bulletin
       - referencia:/var/lib/bulletin/reference
