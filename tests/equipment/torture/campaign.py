@@ -95,7 +95,8 @@ class Campaign:
         self._log = (plan.folder / "campaign.log").open("w")
         self.network = NamespaceNetwork() if plan.capabilities.network is None else None
         log = EtcdCluster(plan.folder, self.network) if plan.etcd else None
-        self.board = ProcessCluster(plan.folder, plan.servers, hosts=self.network, log=log)
+        # Keys would stop the floods of the internal ports at the handshake.
+        self.board = ProcessCluster(plan.folder, plan.servers, hosts=self.network, log=log, has_keys=False)
         retained = rng.choice(RETAIN_CHOICES) if plan.retain is None else plan.retain
         self.retained = retained
         self.context = FaultContext(self.board, plan.capabilities, self.network, self.log_event)
