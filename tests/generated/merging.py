@@ -192,7 +192,8 @@ def _check_texts(restored, backup, later):
     texts, later_texts, hidden = restored.texts(), later.texts(), restored.settings.trash.hidden
     for place, text in texts.items():
         assert place[0] in hidden or later_texts.get(place) == text, f"the text of {place} has returned"
-    erased = later.settings.get_all(ERASED).keys() - backup.settings.get_all(ERASED).keys()
+    finished = backup.settings.get_all(ERASED).keys() - backup.settings.users.unfinished_erasures()
+    erased = later.settings.get_all(ERASED).keys() - finished
     for stream, seq in backup.texts():
         post, place = backup.post(stream, seq), (stream, seq)
         author = backup.settings.anonymous.author_of(stream, seq) or post.user
