@@ -15,8 +15,7 @@ from bulletin.core.board.settings import KEEP_DAYS, KEEP_POSTS, OWNER, PRIVATE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.consequences import Consequences, PreviewChange
-from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
-from bulletin.core.server.reading.removal_queries import asker_of
+from bulletin.core.server.reading.read_access import Askers, actor_of, builds_reply, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 
 
@@ -30,7 +29,7 @@ def _preview_change(board: StateMachine, request: Request, query: PreviewChange)
         raise forbidden(request)
     settings.trash.check_not_hidden(channel, "canal")
     if query.private is not None:
-        change_rule_of(PRIVATE).check(board, asker_of(board, request), _privacy_change(query))
+        change_rule_of(PRIVATE).check(board, actor_of(board, request), _privacy_change(query))
     # A limit that is no stricter than the present one deletes nothing that wouldn't go anyway.
     days, posts = (
         new if new < (settings.get(setting, channel) or inf) else 0
@@ -56,7 +55,7 @@ def _consequences(board: StateMachine, request: Request, counts: ExpiryCounts) -
     assert isinstance(query, PreviewChange)
     was_private = is_private(settings, query.channel)
     opens, closes = was_private and query.private is False, not was_private and query.private
-    dropped = guests_to_drop(settings, asker_of(board, request), _privacy_change(query)) if closes else ()
+    dropped = guests_to_drop(settings, actor_of(board, request), _privacy_change(query)) if closes else ()
     published = counts.total if opens else 0
     is_reader = may_read(settings, request.user, request.auth_method, StreamKind.CHANNEL, query.channel)
     return Consequences(

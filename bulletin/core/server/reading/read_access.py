@@ -5,7 +5,9 @@ from enum import Enum, auto
 from typing import Any, Final
 
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
@@ -80,6 +82,11 @@ def check_and_resolve(board: StateMachine, request: Request, query: Any) -> Tabl
     elif askers is Askers.OPERATOR and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise forbidden(request)
     return resolver(board, request, query)
+
+
+def actor_of(board: StateMachine, request: Request) -> Actor:
+    """Return the actor that the request's user would be in a command now."""
+    return Actor(request.user, request.auth_method, request.time, 0, REVISION_OF_LEVEL[board.level])
 
 
 def forbidden(request: Request, reason: Reason | None = None) -> Refusal:

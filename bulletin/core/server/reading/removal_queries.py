@@ -6,9 +6,7 @@ from typing import Final
 from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
 from bulletin.core.board.access.permissions import is_moderator, is_private
-from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.roles import (
     may_assign_role,
     webhooks_lost_by,
@@ -22,7 +20,7 @@ from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.people_replies import guest_terms
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview, UsableInvitation
 from bulletin.core.operations.replies import Webhook
-from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.reading.read_access import Askers, actor_of, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 
 LISTED_MAX: Final = 1000
@@ -34,7 +32,7 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
     settings, channel, people = board.settings, query.channel, set(query.members)
     if channel and not board.has_channel(channel):
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
-    actor, role = asker_of(board, request), query.role or None
+    actor, role = actor_of(board, request), query.role or None
     if not is_moderator(settings, actor.user, actor.auth, channel) or not all(
         may_assign_role(settings, actor, channel, user, role) for user in people - {actor.user}
     ):
@@ -77,11 +75,6 @@ def _rosters_losing_their_owners(settings: BoardSettings, people: AbstractSet[st
         and not settings.groups.is_group(name)
         and all(user in people for user, role in roles.roles_in(name).items() if role == OWNER)
     )
-
-
-def asker_of(board: StateMachine, request: Request) -> Actor:
-    """Return the actor that the request's user would be in a command now."""
-    return Actor(request.user, request.auth_method, request.time, 0, REVISION_OF_LEVEL[board.level])
 
 
 def describe_webhooks(settings: BoardSettings, places: Iterable[tuple[str, str]]) -> tuple[Webhook, ...]:

@@ -49,8 +49,14 @@ from bulletin.core.operations.spaces import (
     channels_in,
 )
 from bulletin.core.server.reading import staffing
-from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
-from bulletin.core.server.reading.removal_queries import asker_of, describe_webhooks
+from bulletin.core.server.reading.read_access import (
+    Askers,
+    actor_of,
+    check_administrator,
+    forbidden,
+    resolves,
+)
+from bulletin.core.server.reading.removal_queries import describe_webhooks
 from bulletin.core.server.request_steps import Request
 
 TEACHERS_NAMED_MAX: Final = 10
@@ -168,7 +174,7 @@ def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> Mo
     settings.trash.check_not_hidden(channel, "canal")
     if role_of(settings, request.user, request.auth_method, channel) != OWNER:
         raise forbidden(request)
-    actor = asker_of(board, request)
+    actor = actor_of(board, request)
     if query.space != settings.spaces.space_of(channel):
         check_move(board, actor, channel, query.space)
     if refusal := check_moved_title(board, request.user, channel, query.space):

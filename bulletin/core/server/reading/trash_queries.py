@@ -13,8 +13,7 @@ from bulletin.core.board.settings import KEEP_DAYS, SPACE_TITLE, TITLE, TRASHED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.operations.trash import TRASHED_PER_PAGE, ListTrash, TrashedItem, TrashList
-from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
-from bulletin.core.server.reading.removal_queries import asker_of
+from bulletin.core.server.reading.read_access import Askers, actor_of, forbidden, resolves
 from bulletin.core.server.reading.staffing import lacks_teacher_once_restored
 from bulletin.core.server.request_steps import Request
 
@@ -48,7 +47,7 @@ def _describe(board: StateMachine, request: Request, name: str) -> TrashedItem:
     shows_title = request.user in roles or settings.spaces.space_of(name) or not trashed.was_private
     is_administrator = has_admin_rights(settings, request.user, request.auth_method)
     expires_at, grace = trashed.time + TRASH_SECONDS, remaining_grace(settings, request.time)
-    may_reopen = trashed.was_private or may_open_channels(settings, asker_of(board, request))
+    may_reopen = trashed.was_private or may_open_channels(settings, actor_of(board, request))
     return TrashedItem(
         name=name,
         title=settings.get_or_default(SPACE_TITLE if is_space else TITLE, name) if shows_title else "",

@@ -16,8 +16,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.replies import Noted, Webhook, WebhookList
 from bulletin.core.operations.webhooks import CheckWebhook, ListWebhooks
-from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
-from bulletin.core.server.reading.removal_queries import asker_of
+from bulletin.core.server.reading.read_access import Askers, actor_of, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 
 WEBHOOKS_LISTED_MAX: Final = 2000
@@ -31,8 +30,8 @@ def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
     if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
         raise forbidden(request)
-    listed, asker = webhooks_in(settings, channel, query.author), asker_of(board, request)
-    protected = (each.id for each in listed.webhooks if is_protected_from(settings, asker, channel, each.id))
+    listed, actor = webhooks_in(settings, channel, query.author), actor_of(board, request)
+    protected = (each.id for each in listed.webhooks if is_protected_from(settings, actor, channel, each.id))
     return attrs.evolve(listed, protected=tuple(protected))
 
 
