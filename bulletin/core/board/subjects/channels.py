@@ -1,5 +1,6 @@
 """The kinds of channels, and their titles."""
 
+from collections.abc import Set as AbstractSet
 from typing import Final
 
 from bulletin.core.board.settings import (
@@ -75,16 +76,19 @@ class Channels:
 
     def ownerless_at(self, time: float) -> set[str]:
         """Return `ownerless`, and the private channels whose owners are all guests whose access has ended."""
-        guests, roles = self._guests, self._roles
-        ended = (user for user in guests.ends if guests.has_ended(user, time))
-        owned = {name for user in ended for name in roles.rosters[user] if roles.role_in(name, user) == OWNER}
-        return self.ownerless.union(
+        ended = {user for user in self._guests.ends if self._guests.has_ended(user, time)}
+        return self.ownerless | self.owned_only_by(ended)
+
+    def owned_only_by(self, users: AbstractSet[str]) -> set[str]:
+        """Return the spaces and private channels that have owners, all of whom are among these users."""
+        roles = self._roles
+        owned = {name for user in users for name in roles.rosters[user] if roles.role_in(name, user) == OWNER}
+        return {
             name
             for name in owned - self.public
-            if all(
-                guests.has_ended(user, time) for user, role in roles.roles_in(name).items() if role == OWNER
-            )
-        )
+            if not self._store.get(GROUP, name)
+            and all(user in users for user, role in roles.roles_in(name).items() if role == OWNER)
+        }
 
     def classify(self, channel: str, *_change: object) -> None:
         """Update the sets of public and ownerless channels. A new channel may have no setting that would."""

@@ -5,7 +5,7 @@ from typing import Final
 
 from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
-from bulletin.core.board.access.permissions import is_moderator, is_private
+from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.handlers.roles import (
     may_assign_role,
@@ -14,7 +14,7 @@ from bulletin.core.board.handlers.roles import (
     webhooks_lost_with_roles,
 )
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, OWNER, TOKEN, WEBHOOK
+from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, TOKEN, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.people_replies import guest_terms
@@ -50,7 +50,7 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
         return RemovalPreview(webhooks, more=len(places) > LISTED_MAX)
     invitations = list(_usable_invitations(board, people, request.time))
     bots = sorted(name for name in people if settings.bots.owner_of(name) and settings.get_all(TOKEN, name))
-    ownerless = _rosters_losing_their_owners(settings, people)
+    ownerless = sorted(settings.channels.owned_only_by(people))
     channels = [name for name in ownerless if not settings.spaces.space_of(name)]
     spaces = [settings.spaces.space_label(name) for name in ownerless if settings.spaces.space_of(name)]
     return RemovalPreview(
@@ -61,19 +61,6 @@ def _preview_removal(board: StateMachine, request: Request, query: PreviewRemova
         bots=tuple(bots[:LISTED_MAX]),
         ownerless_channels=tuple(channels[:LISTED_MAX]),
         ownerless_spaces=tuple(spaces[:LISTED_MAX]),
-    )
-
-
-def _rosters_losing_their_owners(settings: BoardSettings, people: AbstractSet[str]) -> list[str]:
-    """Return the spaces and private channels whose owners are all among these people."""
-    roles = settings.roles
-    owned = {name for user in people for name in roles.rosters[user] if roles.role_in(name, user) == OWNER}
-    return sorted(
-        name
-        for name in owned
-        if is_private(settings, name)
-        and not settings.groups.is_group(name)
-        and all(user in people for user, role in roles.roles_in(name).items() if role == OWNER)
     )
 
 
