@@ -35,9 +35,8 @@ async def keys(admin: Admin, file: str | None, *, internal: bool) -> None:
         raise UsageError(N_("--internal needs a FILE"))
     show, data = admin.show, admin.options["data"]
     if admin.options.boards and not exists(data / KEYS_FILE):
-        data = data.with_name(
-            DEFAULT_DATA
-        )  # roles that are started by hand don't look for keys in their data
+        # Roles that are started by hand don't look for keys in their data directory.
+        data = data.with_name(DEFAULT_DATA)
     path = data / KEYS_FILE if file is None else _expand(file)
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)

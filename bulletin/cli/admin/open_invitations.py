@@ -20,6 +20,7 @@ from bulletin.cli.guests import format_end
 from bulletin.cli.output import describe_refusal, format_time, warn_of_early_expiry
 from bulletin.client.links import link_url, new_link_key
 from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.handlers.dates import DAY
 from bulletin.core.board.settings import INVITE, PAGE_URL
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.operations.people import LINK_DAYS_MAX, CreateLink, RevokeLink
@@ -39,8 +40,6 @@ KEEP_INVITATIONS: Final = Option(
     FLAG,
     N_("with remove, erase or guest: keep the invitations that they could return with"),
 )
-
-_SECONDS_PER_DAY: Final = 86_400
 
 
 def list_invitations(admin: Admin, preview: RemovalPreview) -> None:
@@ -80,15 +79,14 @@ class Replacement:
         links, has_code, self._links, self._has_code = self._links, self._has_code, (), False
         if not (links or has_code):
             return
-        admin, is_complete = self._admin, False
+        admin = self._admin
         try:
             await (_replace if admin.is_watched else _revoke_only)(admin, links, has_code=has_code)
-            is_complete = True
-        finally:
-            if not is_complete:
-                # Repeating the command won't do, because it may change nobody.
-                message = N_("Some of the listed invitations may still work. To replace them, run:")
-                _say_commands(admin, message, links, has_code=has_code, revokes=True)
+        except BaseException:
+            # The person is gone by now, so repeating the command would change nobody, and replace nothing.
+            message = N_("Some of the listed invitations may still work. To replace them, run:")
+            _say_commands(admin, message, links, has_code=has_code, revokes=True)
+            raise
 
 
 def _label(admin: Admin, link: UsableInvitation) -> str:
@@ -113,7 +111,7 @@ def _one_for_each_place(links: Sequence[UsableInvitation]) -> list[UsableInvitat
 
 def _new_link(old: UsableInvitation, now: float) -> CreateLink:
     """Return the request for a link that lasts as long as ``old``, and opens no more."""
-    days = min(LINK_DAYS_MAX, max(1, ceil((old.expires - now) / _SECONDS_PER_DAY)))
+    days = min(LINK_DAYS_MAX, max(1, ceil((old.expires - now) / DAY)))
     if old.space:  # As the operator's own, the new link would be able to do more than a teacher's.
         return CreateLink("", LinkKind.JOIN, new_link_key(), "", days, old.space, replaces=True, like=old.id)
     request = CreateLink("", LinkKind.INVITE, new_link_key(), days=days)

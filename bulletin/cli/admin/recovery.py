@@ -35,6 +35,7 @@ from bulletin.cli.admin.restore_checks import (
     warn_of_other_board,
 )
 from bulletin.cli.admin.restore_preview import describe_merge, merge_fields, warn_of_gaps
+from bulletin.cli.arguments import REPEATED_TEXT
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
@@ -124,7 +125,7 @@ _REPLACES_BOARD: Final = N_(
 
 _BRING_BACK: Final = Option(
     "bring-back",
-    OptionType(lambda text: tuple(text.split("\0")), repeatable=True),
+    REPEATED_TEXT,
     N_("restore this person, channel or space as the backup has it, despite later changes; may be repeated"),
 )
 
@@ -183,7 +184,9 @@ async def restore(
     warn_of_other_board(admin, chosen, data)
     later, unreadable = (None, {}) if exactly else await deferToThread(find_later_data, data, path)
     warn_of_gaps(admin, later, unreadable)
-    repairs = Repairs(None, drop_row or (), later.board if later else None, bring_back or ())
+    repairs = Repairs(
+        drop_rows=drop_row or (), later=later.board if later else None, bring_back=bring_back or ()
+    )
     replaces_board = (
         old
         or later
@@ -193,6 +196,7 @@ async def restore(
     )
     if replaces_board and not allow_missing:
         await check_attachments(admin, path)
+    # With later data, the question waits for the draft, because only the merge finds out what it keeps.
     if later is None and old:
         await _confirm_restore(admin, [show.translate(_UNDOES_CHANGES)], data, yes=yes)
     elif later is None:

@@ -224,7 +224,7 @@ class Options(ProgramOptions):
         if self.topology is not None:
             identity.reset_foreign_reference(directory, self.topology)
         self._reserve_ports(is_new=is_new)
-        self._create_missing_keys()
+        self._use_default_keys()
         if is_new:  # write nothing else for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))
         self._store_shared_options(shared)
@@ -239,20 +239,21 @@ class Options(ProgramOptions):
             create = invocation.command(invocation.ADMIN, "keys", data=self["data"])
             raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
 
-    def _lacks_keys(self) -> bool:
+    def _needs_default_keys(self) -> bool:
+        """Return whether the data directory has no file ``keys``, and the operator gave no ``--keys``."""
         return self["keys"] is None and "keys" not in self.explicit
 
     def _encrypts_clients(self) -> bool:
-        """Return whether the board will have encrypted client ports, once its missing keys are created."""
-        return bool(self["open"]) if self._lacks_keys() else for_clients(self["keys"]) is not None
+        """Return whether the board will have encrypted client ports, once its default keys are created."""
+        return bool(self["open"]) if self._needs_default_keys() else for_clients(self["keys"]) is not None
 
-    def _create_missing_keys(self) -> None:
-        """Keys keep the machine's other users from joining with roles of their own.
+    def _use_default_keys(self) -> None:
+        """Read or create the default keys, which keep the machine's other users from joining with their roles.
 
         With ``--open`` they also encrypt clients' connections, so that no password needs to cross the network
         in clear text.
         """
-        if not self._lacks_keys():
+        if not self._needs_default_keys():
             return
         is_internal = not self._encrypts_clients()
         path = self["data"] / (INTERNAL_KEYS_FILE if is_internal else layout.KEYS_FILE)
