@@ -111,7 +111,6 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "pinned": listing.pinned,
         "push_failures": pusher.dispatcher.failures(server.now()) if pusher else {},
         "keys": None if server.keys is None else str(server.keys.file),
-        "lacks_keys": server.options.lacks_keys(),
     }
 
 

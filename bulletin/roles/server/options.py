@@ -332,10 +332,6 @@ class Options(ProgramOptions):
         """Return whether a role on this machine serves this board's clients on other machines."""
         return exposure.is_announced(exposure.EXPOSED, (*self["broker"], *self["proxy"]))
 
-    def lacks_keys(self) -> bool:
-        """Return whether any program that reaches the internal ports can join the board."""
-        return self["keys"] is None
-
     def _endpoints(self) -> tuple[str, ...]:
         """Return the board's internal ports that this server knows."""
         return *self["listen"], *self["broker"], *self["proxy"], self["reference"]

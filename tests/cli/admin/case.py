@@ -24,6 +24,7 @@ from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.monitoring.health import Health
 from bulletin.roles.server.control import _ControlResource
+from bulletin.runtime.key_options import create_key_file
 from bulletin.runtime.version import version
 from bulletin.transport.bounds import SocketCounters
 from tests.support.fake_board import CapturedConsole
@@ -53,7 +54,7 @@ class AdminCase(SynchronousTestCase):
         self.data = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="bulletin-admin-")))
         (self.data / "server1").mkdir()
         os.mknod(self.data / "server1" / CONTROL_SOCKET_NAME, stat.S_IFSOCK | 0o600)
-        self.requests, self.keys, self.lacks_keys = [], None, False
+        self.requests, self.keys = [], create_key_file(Path(self.mktemp()).absolute(), is_internal=True)
         self.patch(http_client, "send_request", self.send_request)
 
     def prepare(self, cluster):
@@ -78,9 +79,7 @@ class AdminCase(SynchronousTestCase):
     def role_of(self, server):
         reason = server.core.not_ready_reason()
         return SimpleNamespace(
-            options=MagicMock(
-                __getitem__=lambda _, key: {"name": server.name}[key], lacks_keys=lambda: self.lacks_keys
-            ),
+            options=MagicMock(__getitem__=lambda _, key: {"name": server.name}[key]),
             core=server.core,
             administer=server.core.administer,
             handle_request=server.core.admin_request,

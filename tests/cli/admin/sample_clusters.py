@@ -29,6 +29,7 @@ LOCAL_STATE = {
     "other_boards": [],
     "unreachable": [],
     "push_failures": {},
+    "keys": "internal-keys",
     "files_missing": {},
     "files_locations": {},
     "files_failure": None,

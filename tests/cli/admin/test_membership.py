@@ -228,7 +228,7 @@ class DoctorTests(MembershipCase):
     def test_board_that_any_machine_could_join_is_a_problem(self):
         self.start()
         self.patch(leftovers, "read_recovery", lambda _: (0.0, []))
-        self.lacks_keys = True
+        self.keys = None
         self.assertIn("no_keys", [each["code"] for each in self.records("doctor", status=1)])
 
     def test_healthy_board_is_described_and_a_stopped_server_is_a_problem(self):

@@ -83,7 +83,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
     return SimpleNamespace(
-        options=MagicMock(__getitem__=lambda _, key: {"name": name}[key], lacks_keys=lambda: False),
+        options=MagicMock(__getitem__=lambda _, key: {"name": name}[key]),
         holds_upgrade=False,
         reactor=reactor,
         health=lambda: Health(True, "Ready."),

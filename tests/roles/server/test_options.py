@@ -120,7 +120,7 @@ class OptionsTests(SynchronousTestCase):
             ("--listen=10.0.0.2 --keys=none", True),
         ):
             options = self.parse("--name=alfa", *words.split(), environment={})
-            self.assertEqual(options.lacks_keys(), expected, words)
+            self.assertEqual(options["keys"] is None, expected, words)
 
     def test_data_directory_requires_a_name(self):
         self.assertIn("--name", self.usage_error("--listen", "tcp://127.0.0.1:0"))

@@ -590,7 +590,6 @@ class ReportTests(ServiceCase):
                 "pinned": (),
                 "push_failures": {},
                 "keys": str(self.server.keys.file),
-                "lacks_keys": False,
             },
         )
         self.assertEqual((self.error_of_request(), self.answer_to(self.server.await_tables)), (None, True))

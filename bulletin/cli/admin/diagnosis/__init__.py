@@ -15,6 +15,6 @@ The checks that also raise alerts are in :mod:`bulletin.monitoring.checks`.
     classes         every active class has a teacher
     clocks          the clocks agree
     erasures        every erasure was finished
-    exposure        a board that other machines reach has a policy and keys
+    keys            only the board's own roles can join it
     room            there is room on the disks and under the board-wide limits
 """

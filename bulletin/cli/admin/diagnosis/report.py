@@ -9,7 +9,7 @@ from bulletin.cli.admin.diagnosis.clocks import check_clocks
 from bulletin.cli.admin.diagnosis.copies import check_copies
 from bulletin.cli.admin.diagnosis.erasures import check_erasures
 from bulletin.cli.admin.diagnosis.evidence import Evidence
-from bulletin.cli.admin.diagnosis.exposure import check_exposure
+from bulletin.cli.admin.diagnosis.keys import check_keys
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
 from bulletin.cli.output import name_list
@@ -47,7 +47,7 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
         evidence = attrs.evolve(evidence, cluster=attrs.evolve(evidence.cluster, servers=[]))
     checks = check_presence, check_copies, check_room, check_clocks
     verdicts = [verdict for check in checks for verdict in check(evidence)]
-    verdicts += check_exposure(evidence.cluster)
+    verdicts += check_keys(evidence.cluster)
     verdicts += check_date(evidence.probe)
     verdicts += check_reports(evidence.probe, name_list)
     verdicts += check_classes(evidence.probe)

@@ -7,8 +7,8 @@ from bulletin.core.errors import N_
 from bulletin.monitoring.checks.verdicts import Finding
 
 
-def check_exposure(cluster: ClusterView) -> Iterator[Finding]:
-    if any(state.get("lacks_keys") for state in cluster.local_servers):
+def check_keys(cluster: ClusterView) -> Iterator[Finding]:
+    if any(state["keys"] is None for state in cluster.local_servers):
         template = N_(
             "The board has no keys, so any user of this machine, and anybody else who reaches its internal "
             "ports, can join it and read everything. Once no upgrade is in progress, give it keys, as the "
