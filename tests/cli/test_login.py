@@ -50,6 +50,12 @@ class PasswordTests(CoreCommandTestCase):
         self.run_command("login", "ana", "--password")
         self.assertTrue(self.board.has_password("ana", password))
 
+    def test_password_that_looks_like_cut_utf_8_is_not_mended(self):
+        password = "£ Ã© é"  # As UTF-8, this is "é" between two halves of letters.
+        self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(password.encode("cp1252"))))
+        self.run_command("login", "ana", "--password")
+        self.assertTrue(self.board.has_password("ana", password))
+
     def test_new_password_option_changes_the_password_and_prints_a_notice(self):
         self.board.account("ana", "velha")
         self.set_stdin("velha\n")

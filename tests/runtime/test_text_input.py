@@ -98,10 +98,6 @@ class TextTests(SynchronousTestCase):
                 self.assertEqual(text_input.decode_post(start + rest + end), f"\ufffd{middle}\ufffd")
                 self.assertEqual(self.lines(start + rest + end), f"\ufffd{middle}\ufffd".split("\n"))
 
-    def test_password_has_no_cut_letters(self):
-        self.set_locale_encoding("utf-8")
-        self.assertEqual(text_input.decode("£Ã©é".encode("cp1252")), "£Ã©é")
-
     def test_binary_data_is_refused(self):
         for data in b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", bytes(range(256)):
             self.assertRaises(UnicodeDecodeError, text_input.decode, data, text_input.PLAIN_POSTS)

@@ -167,6 +167,11 @@ class EncodingTests(WebTestCase):
         self.request("/api/login", body=f"user=ana&password={password}".encode("cp1252"))
         self.assertEqual(self.board.seen[-1].request.password, password)
 
+    def test_password_that_looks_like_cut_utf_8_is_not_mended(self):
+        password = "£ Ã© é"  # As UTF-8, this is "é" between two halves of letters.
+        self.request("/api/login", body=f"user=ana&password={password}".encode("cp1252"))
+        self.assertEqual(self.board.seen[-1].request.password, password)
+
     def test_form_body_may_hold_numbers_and_passwords_but_not_too_many_fields(self):
         edited = b"user=ana&channel=reuni%C3%A3o&seq=1&message=2"
         self.request("/api/edit", body=edited)
