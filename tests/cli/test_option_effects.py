@@ -113,7 +113,7 @@ TESTED_ELSEWHERE = re.compile(
     r"(add-machine|backup|clocks|doctor|download|export|import|rescue|restore|storage|upgrade) .*"
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
     r"|space sync --(adopt|remove-left)|users --(keep-invitations|map|unless-in-use)|vote --remove"
-    r"|scheduled edit --.*"
+    r"|scheduled edit --.*|keys --internal"
     r"|(policy|purpose|remove-machine|sso (setup|optional)|webhook) --yes|webhook --invite"
 )
 """These act on files or other processes, after a successful write, or only on rare data."""
