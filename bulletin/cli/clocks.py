@@ -91,7 +91,8 @@ def local_keys(reference: str) -> CurveKeys | None:
         attrs.evolve(
             KEYS,
             doc=N_(
-                "the board's key file; by default that of your own services, or of the board that runs in this directory"
+                "the board's key file; by default that of your own services, or of the board that runs in "
+                "this directory"
             ),
         ),
         Option("once", FLAG, N_("print the table once, even in a terminal")),

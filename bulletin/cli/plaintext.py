@@ -34,7 +34,7 @@ class PlaintextGuard:
     def __init__(self, client: CommandRunner, show: Printer, ask: Callable[[str], Awaitable[bool]]) -> None:
         self._client, self._show, self._ask = client, show, ask
         options = client.options
-        # The twistd form has no --plaintext, because containers and a course's clients run it.
+        # The twistd form lacks the option, and never asks, because containers and a course's clients run it.
         self._is_allowed = options.get("plaintext", True) or options["board-key"] is not None
 
     async def require_consent(self) -> None:
@@ -56,7 +56,8 @@ class PlaintextGuard:
     def sending_password(self) -> AbstractContextManager[None]:
         """Return the context for requests with a password.
 
-        A client on loopback needs no consent, but it may fail over to the board's other machines.
+        A client on loopback is not asked for consent. So it must not fail over to the board's other machines
+        meanwhile, since that would send the password over the network.
         """
         return nullcontext() if self._is_allowed else self._client.link.without_other_machines()
 

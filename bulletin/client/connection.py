@@ -109,7 +109,7 @@ class ConnectionSettings:
     :param token: the token from a login with a password, or None.
     :param state: the folder in which to remember the addresses of the board's other machines, or None.
     :param addresses: the brokers as the user gave them, without the offset of the encrypted ports. They
-        identify the board in what is saved, so that a login lasts when a board key is added.
+        identify the board of a saved token or an export, so that these last when a board key is added.
     """
 
     brokers: tuple[str, ...]

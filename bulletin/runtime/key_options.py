@@ -152,7 +152,8 @@ def use_default_keys(options: ProgramOptions) -> None:
             file=file,
             why=error.strerror,
         ) from None
-    # Nobody chose this file. In a home such as /tmp, another user may have put it there.
+    # The operator didn't choose this file, and in a home such as /tmp another user may have put it there.
+    # So it is checked more strictly than in `read_key_file`, which accepts any owner and access for a group.
     if status.st_uid != os.geteuid() or status.st_mode & stat.S_IRWXG:
         raise UsageError(
             "another user owns {file}, or may read it. Delete it, and restart every service. To use it "

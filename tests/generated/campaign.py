@@ -56,9 +56,8 @@ def run_seed(seed):
     generator = Generator(scripted_board().succeeded, rng)
     level = NEWEST_LEVEL if seed % 3 else SERVED_LEVEL
     board = AwkwardBoard(seed, level, rng.choice([64, DEDUP_WINDOW_OPERATIONS]))
-    is_restorable = (
-        board.disk.window == DEDUP_WINDOW_OPERATIONS
-    )  # Real servers take a smaller one for damage.
+    # Real servers would take a smaller deduplication window for damage.
+    is_restorable = board.disk.window == DEDUP_WINDOW_OPERATIONS
     with board.explaining_failure(), closing(Backups(board)) as backups:
         play_script(board)
         files = []

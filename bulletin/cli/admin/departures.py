@@ -30,7 +30,7 @@ from bulletin.cli.members import report_revoked
 from bulletin.cli.output import describe_refusal, name_list
 from bulletin.cli.progress import Progress
 from bulletin.cli.spreadsheets import as_cell, table_line
-from bulletin.core.board.settings import ADMINISTRATOR, BANNED, GUEST, MEMBER
+from bulletin.core.board.settings import ADMINISTRATOR, BANNED, GUEST
 from bulletin.core.class_lists.headings import Column
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.operations.accounts import Account
@@ -115,7 +115,7 @@ async def remove_user(
 
 async def dismiss_administrator(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
     """Revoke an administrator's rights. Name the webhooks that this revokes."""
-    preview = await preview_removal(admin, [name], MEMBER)
+    preview = await preview_removal(admin, [name], dismisses=True)
     await send_request(admin, SetSetting("", ADMINISTRATOR, "", name, None, keep_webhooks))
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
 

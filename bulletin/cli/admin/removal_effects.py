@@ -8,27 +8,29 @@ import attrs
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.output import name_list
+from bulletin.core.board.settings import MEMBER
 from bulletin.core.errors import N_
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
 from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.operations.table import ReadLevel
 
 
-async def preview_removal(admin: Admin, names: Sequence[str], role: str = "") -> RemovalPreview:
+async def preview_removal(admin: Admin, names: Sequence[str], *, dismisses: bool = False) -> RemovalPreview:
     """Return the effects of removing any number of people from the board.
 
-    :param role: any role stands for their dismissal as administrators instead.
+    :param dismisses: whether they stay on the board, and only stop being administrators.
     """
     if not names:
         return RemovalPreview(())
     if len(names) <= ROLES_PER_REQUEST_MAX:
+        role = MEMBER if dismisses else ""
         reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names), role))
         assert isinstance(reply, RemovalPreview)
         if not reply.more or len(names) == 1:
             return reply
     # The request or its reply would be too long.
-    first = await preview_removal(admin, names[: len(names) // 2], role)
-    second = await preview_removal(admin, names[len(names) // 2 :], role)
+    first = await preview_removal(admin, names[: len(names) // 2], dismisses=dismisses)
+    second = await preview_removal(admin, names[len(names) // 2 :], dismisses=dismisses)
     return attrs.evolve(
         second,
         webhooks=_union(first.webhooks, second.webhooks),

@@ -89,6 +89,7 @@ class Session:
         self.guard = PlaintextGuard(client, show, self._ask_yes_or_no)
         self.login_prompt = LoginPrompt(self.board, self)
         folder = state_folder(client.options.environment)
+        # Unlike the token, the chat's stored files are named after the ports in use, which a board key changes.
         key = account_key(show.user, client.link.settings.brokers)
         self._state = LocalState(folder, key)
         self._token_file = TokenFile(folder, account_key(show.user, client.link.settings.addresses))

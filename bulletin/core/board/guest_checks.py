@@ -90,8 +90,8 @@ def _check_roster(
 def _check_setting(settings: BoardSettings, actor: Actor, _command: Command, change: SettingChange) -> None:
     if change.setting == SPACE:
         _refuse()
-    # Any member may set the topic of a public channel without an owner.
-    # Anybody may leave a channel, which fails only if it is in the trash, and so would tell a guest that.
+    # A guest needs a role even for the changes that members can make without one. Otherwise a guest could set
+    # the topic of a public channel without an owner, or find out by "leaving" that a channel is in the trash.
     is_exempt = (change.setting, change.value) == (ROLE, None) and actor.revision < Gate.GUESTS_OPEN_NOTHING
     if RULES[change.setting].of_channel and not is_exempt:
         _require_role(settings, actor, change.subject)

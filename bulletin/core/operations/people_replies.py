@@ -196,7 +196,7 @@ class LinkChecked(Reply):
     :param is_mailed: whether it is a reset link from a mail, which cannot link an identity.
     :param for_teacher: whether it is a teacher's invitation.
     :param webhooks: for a setup link, the board's webhooks and legacy tokens.
-    :param takes_settings: true for a setup link: the setup takes further settings.
+    :param takes_settings: true for every setup link. It tells clients that ``setup`` also stores settings.
     :param accounts: for the first setup, the oldest names of the ``account_count`` accounts and bots.
     """
 

@@ -94,7 +94,8 @@ class _WatchedFields(dict[str, Any]):
 
 def _decode_all(parts: Sequence[bytes], content_type: str, code_pages: Sequence[str]) -> list[str]:
     """Decode texts that share one encoding."""
-    # A password must arrive unchanged. A body far beyond a post's limit would only block the reactor.
+    # Only posts are mended, because a password must arrive unchanged. A body far beyond a post's limit is
+    # refused anyway, and mending it would block the reactor.
     if code_pages is HTTP_POSTS and sum(map(len, parts)) <= 2 * _EXAMINED_BYTES:
         parts = mend_post(parts, content_type)
     sample = b"\n".join(parts)

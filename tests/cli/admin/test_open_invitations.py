@@ -182,9 +182,8 @@ class OpenInvitationTests(AdminCase):
             self.done("channel", channel=channel, private=channel != "lobby", **self.eva)
         for channel, owner in ("salaries", "deployer"), ("shared", "gil"):
             self.done("set", channel=channel, setting="papel", which=owner, value="dono", **self.eva)
-        self.done(
-            "set_roles", space="7A", remove=["eva"], **self.prof
-        )  # A list skips those who are enrolled.
+        # A list skips those who are enrolled.
+        self.done("set_roles", space="7A", remove=["eva"], **self.prof)
         for words in (*self.listed("eva"), "erase", "--dry-run"), ("users", "eva", "remove"):
             printed = self.run_command(*words)
             names = "deployer", "salaries", "retired", "shared", "lobby"
