@@ -9,7 +9,7 @@ from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.catalogue import START
-from bulletin.cli.program import parser_for, split_at_command
+from bulletin.cli.program import Options as ClientOptions, parser_for, split_at_command
 from bulletin.roles.supervisor.options import Options as SupervisorOptions
 from tests.documents import CODE, DEPLOYMENT_FILES, DOCS, DOCUMENTS, ROOT, command_lines, twistd_commands
 from tests.support.optional import commit, require
@@ -135,6 +135,7 @@ class DocumentTests(SynchronousTestCase):
     def test_documented_options_exist(self):
         """An option after a command must belong to that command; an option on its own, to any command."""
         known = {name: option_names(options) for name, options in twistd_commands().items()}
+        known["bulletin"] = option_names(ClientOptions())  # It has options that its twistd form lacks.
         twistd = {name.removesuffix("=") for name in ServerOptions().longOpt}
         checked = 0
         for _, name, text in self.documents():
