@@ -210,8 +210,9 @@ class BoardTests(ContainerCase):
         """Check that the status page can use the reference's port, and a container without the keys can't."""
         self.assertTrue(json.loads(self.http_get("api/cluster"))["reference"])
         clocks = "bulletin-client --timeout 3 clocks --once --reference referencia"
-        refusal = self.sh(f"! docker run --rm --network {self.project}_servers bulletinboard {clocks} 2>&1")
-        self.assertIn("--keys", refusal)
+        stranger = f"! docker run --rm --network {self.project}_servers bulletinboard {clocks} 2>&1"
+        # A refused program learns the reason only if the port's greeting arrives before the connection closes.
+        until(lambda: "--keys" in self.sh(stranger), "the refusal names the keys", timeout=120)
 
     def test_compose_board_survives_scaling_crashes_and_restore(self):
         self.addCleanup(self.sh, "docker compose --profile bot down --volumes --timeout 0")

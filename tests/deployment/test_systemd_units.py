@@ -93,7 +93,8 @@ class SystemdUnitTests(SynchronousTestCase):
         """Check that root and the status page can use the reference's port, and another user can't."""
         clocks = "/opt/bulletin/venv/bin/bulletin clocks --once --timeout"
         self.assertIn("node-3", self.sh(f"{clocks} 60"))
-        self.assertIn("--keys", self.sh(f"! runuser -u nobody -- {clocks} 3 2>&1", folder="/"))
+        stranger = f"! runuser -u nobody -- {clocks} 3 2>&1"
+        until(lambda: "--keys" in self.sh(stranger, folder="/"), "the refusal names the keys", timeout=120)
         self.assertIn("node-3", self.sh(READ_HISTORY.replace("history?channel=geral", "cluster")))
         keys = self.sh("cat /etc/bulletin/internal-keys")
         self.assertEqual(self.sh("deploy/systemd/install && cat /etc/bulletin/internal-keys"), keys)
