@@ -178,3 +178,5 @@ class Gate:
     """An open report prevents an erasure even if the board has no period for keeping reports."""
     WEBHOOKS_PROTECTED: Final = 16
     """On an invite-only board, a member can't revoke another's webhook in a channel without an owner."""
+    REMOVAL_ENDS_SUSPENDED_LINKS: Final = 16
+    """Removing or demoting a user revokes the join links of their archived and trashed spaces."""

@@ -959,6 +959,7 @@ class BoardModel:
             change = attrs.evolve(change, value=min(change.value, len(self._posts[change.which])))
         self.accounts.revoke_webhooks_before(requester, change, command.revision)
         drop_guests_before(self.accounts, requester, change, command.revision)
+        self._spaces.revoke_suspended_links_before(change, command.revision)
         new_roles = {change.which: change.value} if change.setting == "papel" else {}
         self._spaces.pass_on_links(requester, change.subject, new_roles, command.revision)
         change = self.accounts.with_longer_mute(change, command)

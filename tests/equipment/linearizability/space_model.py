@@ -249,6 +249,21 @@ class Spaces:
                 accounts.values["link_espaco", space, id_] = heirs[0]
                 accounts.values["link_herdado", space, id_] = True
 
+    def revoke_suspended_links_before(self, change: SettingChange, revision: int) -> None:
+        """Revoke the links of the archived spaces of a user whom a change removes, or makes a guest."""
+        accounts, user = self.accounts, change.which or change.subject
+        links_create_members = accounts.get("finalidade") != "equipe"
+        demotes = (
+            change.setting == "visitante" and links_create_members and not accounts.get("visitante", user)
+        )
+        if revision < Gate.REMOVAL_ENDS_SUSPENDED_LINKS or not change.value:
+            return
+        if demotes or change.setting == "banido":
+            for space in {key[1] for key in accounts.values if key[0] == "link_espaco"}:
+                knows_link = accounts.stored_role(space, user) or accounts.get("barrado", space, user)
+                if knows_link and accounts.get("arquivado", space):
+                    self._clear(space, "link_espaco")
+
     def set(self, requester: Requester, change: SettingChange, time: float) -> None:
         """Apply any change of a setting, with its consequences for spaces."""
         accounts, channel = self.accounts, change.subject

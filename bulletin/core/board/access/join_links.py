@@ -120,3 +120,22 @@ def revoke_unauthorized_links(settings: BoardSettings, creator: str) -> None:
         role = settings.roles.stored_roles_in(space).get(creator)  # The space may be restored from the trash.
         if role not in (OWNER, MODERATOR) and not settings.users.is_administrator(creator):
             settings.set(JOIN_LINK, space, id_, None)
+
+
+def spaces_with_known_links(settings: BoardSettings, user: str) -> set[str]:
+    """Return the spaces that a user is in, or was removed from. The user may know their links."""
+    rosters = (*settings.roles.rosters[user], *settings.spaces.barring[user])
+    return set(filter(settings.spaces.is_space, rosters))
+
+
+def revoke_suspended_links(settings: BoardSettings, actor: Actor, user: str) -> None:
+    """Revoke the links of a departing user's archived or trashed spaces.
+
+    A client replaces the links that work now. It can't replace these, and they would let the user return
+    under another name as soon as their space is active again.
+    """
+    if actor.revision < Gate.REMOVAL_ENDS_SUSPENDED_LINKS:
+        return
+    for space in sorted(filter(settings.spaces.is_archived, spaces_with_known_links(settings, user))):
+        for link in join_links(settings, space):
+            link.revoke(settings)

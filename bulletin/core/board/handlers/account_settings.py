@@ -3,7 +3,7 @@
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.contact import check_policy_fits, keep_approvals
 from bulletin.core.board.access.identities import check_access_policy
-from bulletin.core.board.access.join_links import revoke_unauthorized_links
+from bulletin.core.board.access.join_links import revoke_suspended_links, revoke_unauthorized_links
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -139,6 +139,7 @@ on_change(PASSWORD, ChangeRule(check=_check_account, handler=_change_password))
 def end_membership(board: BoardState, actor: Actor, user: str) -> None:
     """Apply the consequences of a user's removal from the board."""
     keep_approvals(board.settings, actor, user)
+    revoke_suspended_links(board.settings, actor, user)
     _revoke_access(board, actor, Ends.WITH_REMOVAL, user)
     stop_posts_of(board.settings, user, Reason.LOGINS_ENDED)  # The account may be restored before their time.
     for group in board.settings.groups.created_by(user):

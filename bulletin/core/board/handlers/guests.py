@@ -5,7 +5,8 @@ from collections.abc import Sequence
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.guests import invited_channels
+from bulletin.core.board.access.guests import invited_channels, space_links_create_guests
+from bulletin.core.board.access.join_links import revoke_suspended_links
 from bulletin.core.board.access.permissions import is_private
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -38,6 +39,8 @@ def _check_mark(board: BoardState, _actor: Actor, change: SettingChange) -> None
 def _finish_mark(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
     if change.value:
         revoke_webhooks(board.settings, actor, webhooks_lost_by(board.settings, change.subject, ""))
+        if not (previous or space_links_create_guests(board.settings, actor.revision)):
+            revoke_suspended_links(board.settings, actor, change.subject)
     elif previous and board.settings.policy == INVITE_ONLY:
         record_promotion(board, change.subject)
 
