@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Set as AbstractSet
 from typing import Final
 
-from bulletin.core.board.access.join_links import find_join_link
+from bulletin.core.board.access.join_links import find_join_link, spaces_with_known_links
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
 from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.board_settings import BoardSettings
@@ -14,7 +14,7 @@ from bulletin.core.board.handlers.roles import (
     webhooks_lost_with_roles,
 )
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, TOKEN, WEBHOOK
+from bulletin.core.board.settings import INVITE, INVITE_ONLY, JOIN_LINK, LINK, READ_POSITION, TOKEN, WEBHOOK
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.people_replies import guest_terms
@@ -88,8 +88,10 @@ def _usable_invitations(
             and not is_for_teacher(settings, id_)
         ):
             yield UsableInvitation(id_, "", "", link.expires_at, guest_terms(board, id_), link.creator)
-    spaces = {space for user in people for space in settings.roles.rosters[user]}
-    spaces.update(space for user in people for space in settings.spaces.barring[user])
+    spaces = {space for user in people for space in spaces_with_known_links(settings, user)}
+    # Leaving a space by choice is not recorded, but the read positions in its channels remain.
+    opened = set[str]().union(*(settings.get_all(READ_POSITION, user) for user in people))
+    spaces.update(settings.spaces.spaces_of(opened).values())
     for space in sorted(spaces):
         for id_ in sorted(settings.get_all(JOIN_LINK, space)):
             join = find_join_link(settings, id_, time)

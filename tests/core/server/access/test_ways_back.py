@@ -66,3 +66,15 @@ class HeldUpgradeTests(SynchronousTestCase):
         board.do("root", "set", setting="banido", which="eva", value=True)
         board.do("root", "set", setting="arquivado", value=False, **COURSE)
         self.assertEqual(board.do("root", "check_link", key=JOIN_KEY)["which"], "course")
+
+
+class LeftSpaceTests(GuestCase):
+    def test_removal_lists_the_link_of_a_space_that_the_person_has_read_and_left(self):
+        self.sign_up("eva", JOIN_KEY)
+        channel = self.do("ana", "add_space_channel", space="course", title="Chat")["channel"]
+        self.do("ana", "publish", channel=channel, message="Welcome")
+        self.do("eva", "set", setting="lido", which=channel, value=1)
+        self.do("eva", "set_roles", space="course", remove=["eva"])
+        for user, spaces in ("eva", ["course"]), ("bia", []):
+            listed = self.do("root", "preview_removal", members=[user])["invitations"]
+            self.assertEqual([link["space"] for link in listed], spaces)
