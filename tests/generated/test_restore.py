@@ -1,10 +1,15 @@
 """The rules by which a restore keeps the later board's restrictions, with an example for each."""
 
+import shutil
+from contextlib import closing
+from pathlib import Path
 from unittest.mock import patch
 
+import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.permissions import has_owner, is_managed_by_everybody
+from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import (
     AUDIT_LOG,
     BLOCKED,
@@ -22,8 +27,10 @@ from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 from bulletin.core.repairs.merging import BACKUP_MERGED
 from bulletin.core.server.auth.passwords import SCRYPT
 from bulletin.i18n import UserError
+from bulletin.storage.disk.server_directory import DATABASE_FILE
 from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard
 from tests.generated.merging import Backups
+from tests.generated.restoring import save_disk
 from tests.generated.script import ANSWER, POLL, QUESTION, founding, key
 from tests.support.id_tokens import PROVIDER
 
@@ -78,6 +85,7 @@ class PeopleTests(RestoreCase):
         restored = self.restore()
         self.assert_kept(restored)
         self.assertFalse(restored.state.has_user("eva"))
+        self.assertEqual((restored.kept.lost_posts, restored.kept.lost_accounts), (1, 1))
         _, entry = max(restored.settings.get_all(AUDIT_LOG).items())
         self.assertEqual(entry[1:], ("", BACKUP_MERGED, "", "", True))
 
@@ -253,6 +261,47 @@ class ChannelTests(RestoreCase):
         self.assert_kept(restored, trashed=["movido", "recriado"])
         self.assertEqual(restored.texts()["recriado", 1], "segredo")
 
+    def test_people_who_were_removed_before_a_deletion_or_a_move_stay_out(self):
+        self.create_space("turma")
+        for channel in "apagado", "movido":
+            self.create_private(channel, "bia", "caio")
+        self.back_up()
+        for channel in "apagado", "movido":
+            for user, role in ("bia", None), ("caio", None), ("caio", "membro"):
+                self.set("ana", "papel", role, channel=channel, which=user)
+        self.set("ana", "removido", channel="apagado")
+        self.set("ana", "espaco", "turma", channel="movido")
+        settings = self.restore().settings
+        for channel in "apagado", "movido":
+            self.assertEqual(settings.get_all(ROLE, channel), {"ana": "dono", "caio": "membro"})
+        self.assertEqual(self.bring_back("apagado").kept.readmitted, {"apagado": ["bia"]})
+
+    def test_lifted_retention_limit_is_not_taken_for_a_deletion(self):
+        self.create_space("turma", "bia")
+        self.back_up()
+        self.do("ana", "publish", channel="turma", message="oi")
+        self.set("ana", "guardar_posts", 1, channel="turma")
+        self.board.jump_clock(0)
+        self.set("ana", "guardar_posts", None, channel="turma")
+        self.assert_kept(self.restore(), expired_posts=["turma"])
+
+    def test_recreated_channel_returns_into_the_trash_although_the_new_one_has_a_retention_limit(self):
+        self.back_up()
+        self.set("ana", "removido", channel="forum")
+        self.do("ana", "channel", channel="forum")
+        self.set("ana", "guardar_dias", 365, channel="forum")
+        self.do("bia", "publish", channel="forum", message="oi")
+        restored = self.restore()
+        self.assert_kept(restored, trashed=["forum"])
+        self.assertIn(("forum", ANSWER), restored.texts())
+
+    def test_channel_that_has_left_the_trash_is_reported_when_it_returns_there(self):
+        for channel in "forum", "geral":
+            self.do("ana", "trash", channel=channel)
+        self.back_up()
+        self.do("ana", "restore", channel="forum")
+        self.assert_kept(self.restore(), trashed=["forum"])
+
     def test_trashed_channel_is_private_after_its_restoration_if_either_board_has_it_so(self):
         self.create_private("diretoria")
         self.back_up()
@@ -328,10 +377,95 @@ class BringBackTests(RestoreCase):
         self.assertEqual(restored.settings.roles.role_in("turma", "bia"), "membro")
         self.assert_kept(restored, links=["turma"])
 
+    def test_report_names_who_can_read_a_channel_again(self):
+        self.create_private("diretoria", "bia", "caio")
+        self.back_up()
+        self.set("ana", "papel", None, channel="diretoria", which="bia")
+        self.set("ana", "privado", channel="forum")
+        kept = self.bring_back("diretoria", "forum").kept
+        self.assertEqual((kept.readmitted, kept.reopened), ({"diretoria": ["bia"]}, ["forum"]))
+
     def test_name_that_the_backup_lacks_is_refused(self):
         self.back_up()
         self.board.register("eva")
         self.assertRaises(UserError, self.bring_back, "eva")
+
+
+class SecondAttemptTests(RestoreCase):
+    """The operator restores Monday's backup by mistake, and then Thursday's, which has Eva."""
+
+    def setUp(self):
+        super().setUp()
+        self.live_until_monday(self.board)
+        self.monday = self.backups.make()
+        self.board.jump_clock(60)
+        self.board.register("eva")
+        for user in "eva", "caio":
+            self.set("ana", "papel", "membro", channel="diretoria", which=user)
+        self.set("ana", "guardar_posts", None, channel="forum")
+        self.do("bia", "login", password=PASSWORD, new_password="outro segredo")
+        self.do("eva", "publish", channel="geral", message="A senha é 123")
+        self.back_up()
+        self.data = Path(self.mktemp())
+
+    def live_until_monday(self, board):
+        board.do("ana", "channel", channel="diretoria", private=True)
+        board.set("ana", "papel", "membro", channel="diretoria", which="bia")
+        board.set("ana", "guardar_posts", 5, channel="forum")
+        board.do("ana", "create_webhook", channel="geral", name="alerta", key=key("alerta"))
+
+    def restore_monday(self):
+        """Leave the directories as the command does."""
+        shutil.copytree(self.backups.save_server(), self.data / "server1.old")
+        shutil.copytree(self.backups.restore(self.monday).directory, self.data / "server1")
+
+    def test_result_is_that_of_restoring_the_right_backup_at_once(self):
+        self.do("eva", "delete", channel="geral", seq=1)
+        self.set("ana", "papel", None, channel="diretoria", which="eva")
+        self.do("eva", "login", password=PASSWORD, new_password="outro segredo")
+        self.restore_monday()
+        restored = self.bring_back(over=self.data)
+        self.assert_kept(restored, deleted_posts=1, roles=["eva"], locked=["eva"], logins=["eva"])
+        self.assertIsNone(restored.settings.get(KEEP_POSTS, "forum"))
+
+    def test_original_board_counts_even_if_it_ends_with_the_backup(self):
+        self.restore_monday()
+        self.assert_kept(self.bring_back(over=self.data))
+
+    def test_restrictions_that_were_made_on_the_first_attempt_stay_too(self):
+        attempt = CheckedBoard()  # It has the same history as the original until Monday.
+        founding(attempt)
+        self.live_until_monday(attempt)
+        attempt.jump_clock(3600)
+        attempt.set("ana", "papel", None, channel="diretoria", which="bia")
+        [webhook] = attempt.state.settings.get_all(WEBHOOK, "geral")
+        attempt.do("ana", "revoke_webhook", channel="geral", webhook=webhook)
+        attempt.do("caio", "login", password=PASSWORD, new_password="outro segredo")
+        attempt.do("caio", "delete", channel="forum", seq=ANSWER)
+        attempt.set("root", "banido", which="davi")
+        attempt.set("root", "senha", None, which="bia")
+        attempt.do("ana", "trash", channel="forum")
+        attempt.set("ana", "ficha", None, which=token_id(attempt.tokens["ana"]))
+        attempt.check_invariants()
+        shutil.copytree(self.backups.save_server(), self.data / "server1.old")
+        save_disk(attempt.disk, self.data / "server1")
+        self.mark_as_restored_from_monday(self.data / "server1")
+        self.assert_kept(
+            self.bring_back(over=self.data),
+            roles=["bia"], webhooks=1, locked=["bia", "caio"], logins=["ana", "bia", "caio"], deleted_posts=1,
+            removed=["davi"], trashed=["forum"],
+        )  # fmt: skip
+
+    def mark_as_restored_from_monday(self, server):
+        """Give a server the cluster id and the provenance of a board that was restored from Monday's backup."""
+        with closing(apsw.Connection(str(server / DATABASE_FILE))) as tables:
+            tables.execute(
+                "ATTACH ? AS real", (str(self.backups.restore(self.monday).directory / DATABASE_FILE),)
+            )
+            tables.execute(
+                "REPLACE INTO meta SELECT * FROM real.meta WHERE key NOT IN (SELECT key FROM meta)"
+            )
+            tables.execute("REPLACE INTO state SELECT * FROM real.state WHERE key = 'founding'")
 
 
 class UpgradedBoardTests(RestoreCase):

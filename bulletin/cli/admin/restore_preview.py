@@ -56,6 +56,13 @@ def warn_of_gaps(admin: Admin, later: LaterData | None, unreadable: Mapping[Path
             "any removals, erasures and password changes among them."
         )
         notice(template, directory=later.directory)
+    if later is not None and later.has_skipped_backup:
+        template = N_(
+            "The board in {directory} was restored from an older backup, and the data from before that is gone. "
+            "So the roles, logins and passwords that only this backup has count as revoked. If nothing has to "
+            "be kept from that board, restore with --exactly."
+        )
+        notice(template, directory=later.directory)
 
 
 def describe_merge(
@@ -63,12 +70,31 @@ def describe_merge(
 ) -> Iterator[str]:
     """Yield the lines of the preview."""
     translate = admin.show.translate
+    if later.backup_time:
+        yield translate(N_("The backup was made at {time}."), time=format_time(later.backup_time))
     template = N_("The backup was compared with the data in {directory}, which goes up to {time}.")
     yield translate(template, directory=later.directory, time=format_time(later.board.time))
-    yield translate(N_("The posts, accounts and permissions that were added since the backup are lost."))
+    if later.first_attempt is not None:
+        template = N_(
+            "The board in {directory} was restored from an older backup, so only the restrictions that were "
+            "made on it since then are added."
+        )
+        yield translate(template, directory=later.first_attempt)
+    count = admin.show.language.count
+    yield translate(
+        N_("What was added since the backup is lost: {posts}, {accounts}, and all new permissions."),
+        posts=count("{number} post", "{number} posts", report.lost_posts),
+        accounts=count("{number} account", "{number} accounts", report.lost_accounts),
+    )
     if brought_back:
         names = name_list(brought_back, len(brought_back))
         yield translate(N_("These return as the backup has them: {names}"), names=names)
+    for channel, people in report.readmitted.items():
+        template = N_("These people have lost their role in {channel}, and get it back: {names}")
+        yield translate(template, channel=name_list([channel]), names=name_list(people, len(people)))
+    if report.reopened:
+        names = name_list(report.reopened, len(report.reopened))
+        yield translate(N_("These channels are private now, and become public again: {names}"), names=names)
     if not report.counts:
         yield translate(N_("No later removal, deletion or other restriction needs to be kept."))
         return
@@ -123,4 +149,8 @@ def merge_fields(later: LaterData | None, report: MergeReport | None) -> dict[st
         "compared_until": later.board.time,
         "kept": {kind.value: {"count": report.counts[kind], "names": _names(report, kind)} for kind in Kept},
         "lost_all_administrators": report.lost_all_administrators,
+        "lost_posts": report.lost_posts,
+        "lost_accounts": report.lost_accounts,
+        "readmitted": report.readmitted,
+        "reopened": report.reopened,
     }

@@ -1,6 +1,6 @@
 """What a restore needs to know about the board that it replaces, which is called the *later board*."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Self
 
 import attrs
@@ -12,8 +12,8 @@ from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import AUDIT_LOG, BULK_DELETED, CREATED, DECLARED, TRUSTED_DATE
 from bulletin.core.board.state import BoardState
 
-_EVIDENCE: Final = frozenset({BULK_DELETED, CREATED})
-"""These settings are not merged, but they show how a post was deleted, and whether a channel is a new one."""
+_EVIDENCE: Final = frozenset({AUDIT_LOG, BULK_DELETED, CREATED})
+"""These settings are not merged, but they show what has happened to a post or a channel."""
 
 
 class ChangedPost(NamedTuple):
@@ -55,17 +55,22 @@ class LaterBoard:
 
     @classmethod
     def extract(cls, board: BoardState, changed_posts: Iterable[ChangedPost]) -> Self:
-        rows = (
-            SettingRow(setting, subject, which, value)
-            for setting, rule in DECLARED
-            if rule.merge is not Merge.BACKUP or setting in _EVIDENCE
-            for subject, values in board.settings.by_subject(setting).items()
-            for which, value in values.items()
-        )
+        settings = BoardSettings(rows_of(board.settings), [])
         streams = {
             name: head for name, head in board.streams.by_name.items() if head.kind is not StreamKind.FILE
         }
-        return cls(board.level, _latest_time(board), streams, BoardSettings(rows, []), [*changed_posts])
+        return cls(board.level, _latest_time(board), streams, settings, [*changed_posts])
+
+
+def rows_of(settings: BoardSettings) -> Iterator[SettingRow]:
+    """Return the values that a restore compares."""
+    return (
+        SettingRow(setting, subject, which, value)
+        for setting, rule in DECLARED
+        if rule.merge is not Merge.BACKUP or setting in _EVIDENCE
+        for subject, values in settings.by_subject(setting).items()
+        for which, value in values.items()
+    )
 
 
 def _latest_time(board: BoardState) -> float:

@@ -60,6 +60,12 @@ class MergeReport:
         self.counts: Final[Counter[Kept]] = Counter()
         self.names: Final[defaultdict[Kept, set[str]]] = defaultdict(set)
         self.lost_all_administrators = False
+        self.lost_posts = self.lost_accounts = 0
+        """How many of these the later board has added since the backup."""
+        self.readmitted: Final[dict[str, list[str]]] = {}
+        """For each channel that is brought back, the people who get a role again that they have lost."""
+        self.reopened: Final[list[str]] = []
+        """The channels that are brought back as public ones, although they have become private."""
 
     def add(self, kind: Kept, name: str = "", count: int = 1) -> None:
         if kind not in _COUNTED_BY_NAME or name not in self.names[kind]:

@@ -1,11 +1,24 @@
 """Decides which people, channels and values of a backup a restore compares with the later board."""
 
+from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final
 
 from bulletin.core.board.handlers.retention import retention_limits
 from bulletin.core.board.setting_rules import Key, Place, SettingRule
-from bulletin.core.board.settings import CREATED, JOIN_LINK, RULES, TITLE
+from bulletin.core.board.setting_values import AuditEntry
+from bulletin.core.board.settings import (
+    AUDIT_LOG,
+    CREATED,
+    JOIN_LINK,
+    KEEP_DAYS,
+    KEEP_POSTS,
+    REMOVED,
+    ROLE,
+    RULES,
+    TITLE,
+    TRASHED,
+)
 from bulletin.core.board.state import BoardState
 from bulletin.core.repairs.later_board import LaterBoard
 from bulletin.core.value_class import value
@@ -58,6 +71,11 @@ class MergeScope:
     def __init__(self, board: BoardState, later: LaterBoard, brought_back: BroughtBack) -> None:
         self._board, self._later = board, later
         self.brought_back: Final = brought_back
+        self._later_entries: Final[defaultdict[str, list[AuditEntry]]] = defaultdict(list)
+        """Each channel's audit entries since the backup, oldest first. The log is capped, so some may be gone."""
+        for key, entry in sorted(later.settings.get_all(AUDIT_LOG).items()):
+            if board.settings.get(AUDIT_LOG, "", key) is None:
+                self._later_entries[entry.channel].append(entry)
         channels = [
             head.name
             for head in board.heads()
@@ -110,6 +128,14 @@ class MergeScope:
         holders = [subject] if rule.of_user else people
         return all(map(self.is_shared, people)) and self.brought_back.people.isdisjoint(holders)
 
+    def former_members(self, channel: str) -> set[str]:
+        """Return those who have lost their role since the backup, as far as the audit log tells.
+
+        A channel that was deleted or moved has no other record of them.
+        """
+        roles = {each.whom: each.value for each in self._later_entries[channel] if each.action == ROLE}
+        return {user for user, role in roles.items() if role is None} - self.brought_back.people
+
     def _exists_in_both(self, channel: str) -> bool:
         """The later board may have deleted it. A channel that the backup is still deleting doesn't count."""
         board = self._board
@@ -132,7 +158,18 @@ class MergeScope:
         if later.get(CREATED, channel) not in (None, settings.get(CREATED, channel)):
             return True
         has_lost_all_posts = settings.posts.purged_seq(channel) < head.seq <= later.posts.purged_seq(channel)
-        return has_lost_all_posts and not any(retention_limits(later, channel))
+        return has_lost_all_posts and not self._have_posts_expired(channel)
+
+    def _have_posts_expired(self, channel: str) -> bool:
+        """Return whether a retention limit explains why a channel's posts are gone. It may be lifted by now."""
+        actions = {each.action for each in self._later_entries[channel]}
+        had_limit = any(retention_limits(self._later.settings, channel)) or actions & {KEEP_DAYS, KEEP_POSTS}
+        roster = self._board.settings.spaces.roster_of(channel)
+        return bool(had_limit) and not any(
+            each.action in (REMOVED, TRASHED)
+            for name in {channel, roster}
+            for each in self._later_entries[name]
+        )
 
 
 def _people_in(rule: SettingRule, subject: str, which: str, values: Iterable[object]) -> list[str]:

@@ -43,6 +43,7 @@ from bulletin.core.board.settings import (
     PASSWORD,
     PRIVATE,
     REPORT,
+    ROLE,
     RULES,
     TOKEN,
     TRASHED,
@@ -104,6 +105,7 @@ class _Merger:
         owned = {head.name for head in board.heads() if has_owner(settings, head.name)}
         groups = [each for each in sorted(settings.groups.undeleted) if settings.roles.roles_in(each)]
 
+        self._count_losses()
         self._reserve_removed_names()
         erased = self._find_erased()
         erased_posts = set(self._posts.written_by(erased))
@@ -123,10 +125,37 @@ class _Merger:
             erase_at_once(board, self._actor, erased, sorted(erased_posts))
         self._remove_leftovers()
         self._mark_ownerless(owned, ownerless)
+        self._report_returning_access()
         audit(settings, self._actor, BACKUP_MERGED, "", "", True)
         board.finish_repair(self._actor)
         self._report.lost_all_administrators = had_administrator and not settings.get_all(ADMINISTRATOR)
         return self._report
+
+    # The preview
+
+    def _count_losses(self) -> None:
+        """Count what the later board has added, so that the operator notices a backup that is too old."""
+        later, report = self._later.settings, self._report
+        for name, head in self._later.streams.items():
+            own = self._board.streams.by_name.get(name)
+            report.lost_posts += max(0, head.seq - max(own.seq if own else 0, later.posts.purged_seq(name)))
+            report.lost_accounts += (
+                not own and head.kind is StreamKind.INBOX and not later.users.is_banned(name)
+            )
+
+    def _report_returning_access(self) -> None:
+        """Name who can read a channel again only because it is brought back."""
+        settings, later, back = self._settings, self._later.settings, self._scope.brought_back
+        for channel in sorted(filter(self._scope.is_shared, back.channels)):
+            members = settings.roles.stored_roles_in(channel).keys() - back.people
+            if later.channels.is_deleted(channel) or later.trash.is_deleting(channel):
+                members &= self._scope.former_members(channel)
+            else:
+                members -= later.get_all(ROLE, later.spaces.roster_of(channel)).keys()
+            if members and settings.spaces.roster_of(channel) == channel:
+                self._report.readmitted[channel] = sorted(members)
+            if _kind_of(later, channel)[0] and not _kind_of(settings, channel)[0]:
+                self._report.reopened.append(channel)
 
     # People
 
@@ -224,6 +253,9 @@ class _Merger:
             for setting in WEBHOOK, JOIN_LINK:
                 for id_ in sorted(settings.get_all(setting, channel)):
                     settings.set(setting, channel, id_, None)
+            for user in sorted(scope.former_members(channel) & settings.get_all(ROLE, channel).keys()):
+                settings.set(ROLE, channel, user, None)
+                self._report.add(Kept.ROLES, user)
             space = settings.spaces.roster_of(channel)
             if space == channel or space not in scope.displaced:
                 # Only administrators may take it out, because its former owners may have been removed from it.
@@ -244,7 +276,8 @@ class _Merger:
         private, archived = zip(
             _kind_of(settings, channel), _kind_of(self._later.settings, channel), strict=True
         )
-        if settings.get(TRASHED, channel) is None:
+        # Somebody may have taken it out of the trash since the backup, and must learn that it is there again.
+        if not (settings.get(TRASHED, channel) and self._later.settings.get(TRASHED, channel)):
             self._report.add(Kept.TRASHED, channel)
         settings.set(
             TRASHED, channel, "", mark._replace(was_private=any(private), was_archived=any(archived))

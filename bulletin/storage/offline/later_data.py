@@ -1,7 +1,7 @@
 """Finds and reads the data of the board that a restore replaces, if it is later than the backup."""
 
 import gc
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from itertools import batched
 from pathlib import Path
@@ -16,11 +16,13 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.core.repairs.dropping import Cut
 from bulletin.core.repairs.later_board import ChangedPost, LaterBoard
+from bulletin.core.repairs.second_attempt import add_first_attempt
 from bulletin.core.store.records import post_key
 from bulletin.i18n import UserError
 from bulletin.storage.offline.backup_file import read_backup_history, reading_backup
 from bulletin.storage.offline.backup_merge import report_failed_comparison
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.storage.offline.offline_reader import (
     OfflineData,
     find_quarantined_directories,
@@ -43,12 +45,19 @@ class LaterData:
     :param failing_command: the position of a command that this version can't apply. The board lacks it, and
         all that follow.
     :param has_damaged_log: whether the end of the server's log is unreadable.
+    :param backup_time: when the backup was made, in seconds since the epoch, or 0 if it doesn't say.
+    :param has_skipped_backup: whether the board stems from an older backup, and so lacks part of this one.
+    :param first_attempt: the directory of such a board, if this is the data that it has replaced; see
+        :mod:`bulletin.core.repairs.second_attempt`.
     """
 
     directory: Path
     board: LaterBoard
     failing_command: int | None
     has_damaged_log: bool
+    backup_time: float = 0.0
+    has_skipped_backup: bool = False
+    first_attempt: Path | None = None
 
 
 def find_later_data(data: Path, file: Path) -> tuple[LaterData | None, Mapping[Path, str]]:
@@ -61,22 +70,55 @@ def find_later_data(data: Path, file: Path) -> tuple[LaterData | None, Mapping[P
     :raises UserError: the backup can't be read, or this version has a bug.
     """
     unreadable: dict[Path, str] = {}
+    servers = find_server_directories(data)
     with reading_backup(file) as backup, report_failed_comparison():
         history = read_backup_history(backup.connection)
         provenance = read_provenance(backup.connection, history.cluster)
-        ranks = {}
-        for directory in (*find_server_directories(data), *find_quarantined_directories(data)):
-            with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
-                if rank := _rank_if_later(server, history, provenance):
-                    ranks[directory] = rank
-        for directory in sorted(ranks, key=ranks.__getitem__, reverse=True):
-            later = None
-            with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
-                later = _read_unless_forked(directory, server, history)
-            gc.collect()  # A board's indexes refer to each other, and the backup's is loaded next.
-            if later is not None:
-                return later, unreadable
-    return None, unreadable
+        later = _read_newest([*servers, *find_quarantined_directories(data)], history, provenance, unreadable)
+        if later is None or not later.has_skipped_backup:
+            return later, unreadable
+        retired = {
+            *find_moved_aside(data),
+            *(each for server in servers for each in find_moved_aside(server)),
+        }
+        directories = [each for folder in sorted(retired) for each in find_server_directories(folder)]
+        original = _read_newest(directories, history, provenance, unreadable, is_original=True)
+        if original is None:
+            return later, unreadable
+        board = add_first_attempt(original.board, later.board)
+        return attrs.evolve(original, board=board, first_attempt=later.directory), unreadable
+
+
+def _read_newest(
+    directories: Iterable[Path], history: History, provenance: Provenance, unreadable: dict[Path, str],
+    *, is_original: bool = False,
+) -> LaterData | None:  # fmt: skip
+    """Read the newest of these servers whose data is later than the backup with this history and provenance.
+
+    :param is_original: take only data that has all of the backup's history, even if it has nothing more.
+    """
+    ranks, skipping = {}, set()
+    for directory in directories:
+        with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
+            own = read_provenance(server.connection, server.document.cluster)
+            if server.document.cluster == history.cluster:
+                is_later = server.end > history.end or (is_original and server.end == history.end)
+            elif own.has_skipped(history.cluster, provenance):
+                is_later = own.succeeds(provenance) and not is_original
+                skipping.add(directory)
+            else:
+                is_later = own.succeeds(provenance)
+            if is_later:
+                ranks[directory] = own.recovered, *server.end
+    for directory in sorted(ranks, key=ranks.__getitem__, reverse=True):
+        later = None
+        with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
+            later = _read_unless_forked(directory, server, history)
+        gc.collect()  # A board's indexes refer to each other, and another board is loaded next.
+        if later is not None:
+            backed_up = provenance.backed_up / 1e9
+            return attrs.evolve(later, backup_time=backed_up, has_skipped_backup=directory in skipping)
+    return None
 
 
 @contextmanager
@@ -90,17 +132,6 @@ def _noting_failure(directory: Path, unreadable: dict[Path, str]) -> Iterator[No
             unreadable[directory] = str(error.__cause__)
 
 
-def _rank_if_later(
-    server: OfflineData, backup: History, provenance: Provenance
-) -> tuple[int, int, int] | None:
-    """Return a key that sorts the newest data last, or None if this data can't be later than the backup."""
-    own = read_provenance(server.connection, server.document.cluster)
-    is_later = (
-        server.end > backup.end if server.document.cluster == backup.cluster else own.succeeds(provenance)
-    )
-    return (own.recovered, *server.end) if is_later else None
-
-
 def _read_unless_forked(directory: Path, server: OfflineData, backup: History) -> LaterData | None:
     failing = None
     try:
@@ -112,7 +143,7 @@ def _read_unless_forked(directory: Path, server: OfflineData, backup: History) -
         board, rows = _apply_log(server, Cut(failing))
     if server.document.cluster == backup.cluster:
         history = history_after(server.connection, server.entries, board, rows)
-        if compare(history, backup) is not Relation.DESCENDANT:
+        if compare(history, backup) not in (Relation.DESCENDANT, Relation.SAME):
             return None
     later = LaterBoard.extract(board, _changed_posts(_with_table_of_changes(server.connection), rows))
     return LaterData(directory, later, failing, server.unreadable_entries > 0)

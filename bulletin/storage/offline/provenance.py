@@ -5,12 +5,14 @@ other servers in their first snapshot, and from there every backup.
 """
 
 import os
+from collections.abc import Mapping
 from typing import Any, Final
 
 import apsw
 import attrs
 
 _INHERITED_ID_BYTES: Final = 8
+_INHERITED_PREFIX: Final = "inherited:"
 
 
 def successor_id(cluster: bytes) -> bytes:
@@ -30,15 +32,26 @@ class Provenance:
     :param origin: the cluster id before the first recovery.
     :param recovered: the time of the latest recovery.
     :param backed_up: the time of the backup, if the tables are a backup's.
+    :param inherited: for the cluster id of each predecessor, the time up to which this board has its history.
     """
 
     origin: bytes
     recovered: int
     backed_up: int
+    inherited: Mapping[bytes, int]
 
     def succeeds(self, backup: Provenance) -> bool:
         """Return whether this board stems from the same one as a backup, and was recovered after it was made."""
         return self.origin == backup.origin and self.recovered > max(backup.backed_up, backup.recovered)
+
+    def has_skipped(self, cluster: bytes, backup: Provenance) -> bool:
+        """Return whether this board lacks part of a backup's history, because it stems from an older backup.
+
+        :param cluster: the backup's cluster id.
+        """
+        # A board that is not listed is older than all that are, or is a recovery that was abandoned.
+        first = min(self.inherited.values(), default=backup.backed_up)
+        return backup.backed_up > self.inherited.get(cluster, first)
 
 
 def read_provenance(tables: apsw.Connection, cluster: bytes) -> Provenance:
@@ -46,8 +59,14 @@ def read_provenance(tables: apsw.Connection, cluster: bytes) -> Provenance:
         query = "SELECT value FROM meta WHERE key = ? AND typeof(value) = ?"
         return tables.execute(query, (key, kind)).get or default
 
+    query = "SELECT key, value FROM meta WHERE key GLOB ? AND typeof(value) = 'integer'"
+    rows: Any = tables.execute(query, (f"{_INHERITED_PREFIX}*",))
+    inherited = {bytes.fromhex(key.removeprefix(_INHERITED_PREFIX)): time for key, time in rows}
     return Provenance(
-        read("origin", "blob", cluster), read("recovered", "integer", 0), read("backed_up", "integer", 0)
+        read("origin", "blob", cluster),
+        read("recovered", "integer", 0),
+        read("backed_up", "integer", 0),
+        inherited,
     )
 
 
@@ -62,3 +81,5 @@ def record_recovery(tables: apsw.Connection, old_cluster: bytes, now: int) -> No
     tables.execute(
         "INSERT OR REPLACE INTO meta VALUES ('origin', ?), ('recovered', ?)", (old.origin, recovered)
     )
+    inherited = _INHERITED_PREFIX + old_cluster.hex(), old.backed_up or recovered
+    tables.execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", inherited)

@@ -4,7 +4,7 @@
 
     meta           compatible      the oldest version that may open the file
                    name            the server's name
-                   origin          with 'recovered' and 'backed_up': see offline/provenance.py
+                   origin          with 'recovered', 'inherited:…' and 'backed_up': see offline/provenance.py
     state          member          the server's id
                    founding        the bootstrap document
                    board           the applied state

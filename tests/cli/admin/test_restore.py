@@ -179,6 +179,34 @@ class LaterDataTests(RestoreCase):
         await self.restore()
         self.assertEqual(self.texts(), ["", "terça"])
 
+    async def test_newer_backup_after_older_ones_is_compared_with_the_original_data(self):
+        monday = Path(shutil.copy(self.file, self.mktemp()))
+        self.change(self.server, post("segredo"))
+        self.back_up()
+        self.change(self.server, deletion(2))
+        tuesday, self.file = self.file, monday
+        await self.restore()
+        self.back_up()  # The schedule backs up the first attempt, and the operator restores that by mistake.
+        await self.restore()
+        self.change(self.server, removal("eva"))
+        self.file = tuesday
+        result = await self.restore()
+        self.assertEqual(result["compared_with"], str(self.data / "server1.old"))
+        self.assertEqual((self.texts(), self.removed()), (["oi", ""], ["eva"]))
+
+    async def test_newer_backup_without_the_original_data_keeps_the_restrictions_and_says_why(self):
+        monday = shutil.copy(self.file, self.mktemp())
+        self.change(self.server, post("terça"))
+        self.back_up()
+        tuesday, self.file = self.file, monday
+        await self.restore()
+        shutil.rmtree(self.data / "server1.old")
+        self.change(self.server, removal("eva"))
+        self.file = tuesday
+        await self.restore()
+        self.assertEqual(self.removed(), ["eva"])
+        self.assertIn(b"--exactly", self.err.getvalue())
+
 
 class QuestionTests(RestoreCase):
     def setUp(self):
