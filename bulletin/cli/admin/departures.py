@@ -133,7 +133,7 @@ async def make_guest(admin: Admin, name: str, *, keep_invitations: bool) -> None
 
 
 def _affected(accounts: Iterable[Account], *, erases: bool) -> list[str]:
-    """Return the names of those who have not been erased, or removed, already."""
+    """Return the names of those whom the erasure or removal changes, because it hasn't happened to them yet."""
     return [each.name for each in accounts if not (each.is_erased if erases else each.person.is_removed)]
 
 

@@ -33,7 +33,7 @@ _LABELS: Final = {
     Kept.CLOSED_REPORTS: N_("Closed reports"),
     Kept.SETTINGS: N_("Other settings"),
 }
-"""These kinds are shown with their number and some names. The others need action, so all names are listed."""
+"""The kinds that are shown with their number and some names. `_describe_tasks` lists the others in full."""
 
 
 def warn_of_gaps(admin: Admin, later: LaterData | None, unreadable: Mapping[Path, str]) -> None:

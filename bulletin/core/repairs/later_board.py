@@ -12,7 +12,7 @@ from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import AUDIT_LOG, BULK_DELETED, CREATED, DECLARED, TRUSTED_DATE
 from bulletin.core.board.state import BoardState
 
-_EVIDENCE: Final = frozenset({AUDIT_LOG, BULK_DELETED, CREATED})
+_CONSULTED: Final = frozenset({AUDIT_LOG, BULK_DELETED, CREATED})
 """These settings are not merged, but they show what has happened to a post or a channel."""
 
 
@@ -67,7 +67,7 @@ def rows_of(settings: BoardSettings) -> Iterator[SettingRow]:
     return (
         SettingRow(setting, subject, which, value)
         for setting, rule in DECLARED
-        if rule.merge is not Merge.BACKUP or setting in _EVIDENCE
+        if rule.merge is not Merge.BACKUP or setting in _CONSULTED
         for subject, values in settings.by_subject(setting).items()
         for which, value in values.items()
     )

@@ -137,7 +137,10 @@ class MergeScope:
         return {user for user, role in roles.items() if role is None} - self.brought_back.people
 
     def _exists_in_both(self, channel: str) -> bool:
-        """The later board may have deleted it. A channel that the backup is still deleting doesn't count."""
+        """Return whether the backup has a channel, and the later board has or once had one of that name.
+
+        A channel whose deletion has already begun in the backup doesn't count.
+        """
         board = self._board
         return (
             board.has_channel(channel)
@@ -146,15 +149,17 @@ class MergeScope:
         )
 
     def _was_deleted(self, channel: str) -> bool:
-        """A new channel continues the numbering of a deleted one with its name, so it takes some evidence."""
+        """Return whether the later board has deleted a channel, even if another now has its name.
+
+        A new channel continues the numbering of the deleted one, so only indirect signs tell them apart.
+        """
         settings, later = self._board.settings, self._later.settings
         if later.channels.is_deleted(channel) or later.trash.is_deleting(channel):
             return True
         head = self._board.streams.by_name[channel]
         if head.position != self._later.streams[channel].position:
-            return (
-                True  # The later board stems from an older backup, and created its own channel of this name.
-            )
+            # The later board stems from an older backup, and created its own channel of this name.
+            return True
         if later.get(CREATED, channel) not in (None, settings.get(CREATED, channel)):
             return True
         has_lost_all_posts = settings.posts.purged_seq(channel) < head.seq <= later.posts.purged_seq(channel)

@@ -195,10 +195,12 @@ class _Merger:
             if verifier == settings.get(PASSWORD, user) or not self._scope.compares_person(user):
                 continue
             if settings.get_all(TOKEN, user):
-                # A new password ends all logins. So a login has only replaced the verifier with a stronger one.
+                # A new password would have ended this login. So the password is still the same, and the board
+                # has only hashed it anew with a stronger algorithm.
                 settings.set(PASSWORD, user, "", verifier)
                 continue
-            if not settings.users.is_unclaimed(user):  # Its import has locked it, and can issue a new link.
+            # An unclaimed account is locked already, and must stay unclaimed so that its import can invite it.
+            if not settings.users.is_unclaimed(user):
                 settings.set(PASSWORD, user, "", random_verifier())
             if not settings.users.is_banned(user):
                 self._report.add(Kept.LOCKED, user)
@@ -295,7 +297,9 @@ class _Merger:
                 self._report.add(Kept.DELETED_GROUPS)
 
     def _mark_ownerless(self, owned: AbstractSet[str], ownerless: AbstractSet[str]) -> None:
-        """Keep everybody from managing the channels that have lost their owners, as after a handover.
+        """Mark and report the channels that the merge leaves without an owner, for example after a handover.
+
+        Without the mark, every member could manage such a channel, like one that never had an owner.
 
         :param owned: the channels that have an owner in the backup.
         :param ownerless: the private channels that have none there.
