@@ -388,8 +388,11 @@ class SyncTests(SpaceCase):
 
     def sync_bytes(self, utf_8_rows, windows_rows, status):
         """Sync a file to which rows in Windows-1252 were appended."""
+        self.sync_file(f"space,user,role\n{utf_8_rows}".encode() + windows_rows.encode("cp1252"), status)
+
+    def sync_file(self, data, status):
         file = Path(self.mktemp())
-        file.write_bytes(f"space,user,role\n{utf_8_rows}".encode() + windows_rows.encode("cp1252"))
+        file.write_bytes(data)
         self.run_as("ana", "space sync --yes --remove-missing", str(file), status=status)
 
     def test_misread_name_of_a_user_removes_nobody(self):
@@ -405,6 +408,26 @@ class SyncTests(SpaceCase):
         self.sync_bytes("Matemática,bia,\n", "Matemática,caio,\n", status=1)
         self.assertEqual(set(self.roster("Matemática")), {"bia", "caio"})
 
+    def test_misread_file_removes_nobody_after_an_editor_has_saved_it_as_utf_8(self):
+        for user in "João", "Inês":
+            self.board.account(user)
+        self.sync("7A,João, 7A,Inês, Física,bia, Física,caio,")
+        for first, appended in ("7A,João,", "7A,Inês,"), ("Física,bia,", "Física,caio,"):
+            mixed = f"space,user,role\n{first}\n".encode() + appended.encode("cp1252")
+            for editors_guess, line in ("cp1252", 2), ("mac_roman", 2), ("utf-8", 3):
+                self.sync_file(mixed.decode(editors_guess, "replace").encode(), status=1)
+                self.assertRegex(self.screen.stderr_lines[-1], f"{line}:.*UTF-8")
+        self.assertEqual(set(self.roster("7A")), {"João", "Inês"})
+        self.assertEqual(set(self.roster("Física")), {"bia", "caio"})
+
+    def test_misread_row_is_named_despite_a_byte_order_mark(self):
+        self.board.account("João")
+        self.sync("7A,João,")
+        self.sync_file(
+            "space,user,role\n7A,João,\n".encode("utf-8-sig") + "7A,Zé,".encode("cp1252"), status=1
+        )
+        self.assertRegex(self.screen.stderr_lines[-1], "2.*Jo..o.*João.*UTF-8")
+
     def test_unknown_name_with_an_accent_holds_up_no_removal_that_it_cannot_explain(self):
         for user in "João", "Inês":
             self.board.account(user)
@@ -412,7 +435,7 @@ class SyncTests(SpaceCase):
         for utf_8_rows, windows_rows, removed in (
             ("", "Física,bia,\nFísica,João,\nFísica,Inês,\nFísica,Zé,\n", "caio"),
             ("", "Física,bia,\nFísica,João,\nFísica,zeca,\nQuímica,Zé,\n", "Inês"),
-            ("Física,bia,\nFísica,Zé,\n", "", "João"),
+            ("Física,bia,\nFísica,Zé,\nFísica,Íñigo,\n", "", "João"),
         ):
             before = self.roster("Física").keys()
             self.sync_bytes(utf_8_rows, windows_rows, status=0)

@@ -1,6 +1,7 @@
 """Reads a list that a spreadsheet or a school's system has saved, in any usual format and encoding."""
 
 import sys
+from codecs import BOM_UTF8
 from pathlib import Path
 from typing import IO, Final, NamedTuple
 
@@ -77,6 +78,8 @@ def _read(source: IO[bytes], path: Path) -> ListText | Archive:
 
 def _decode(data: bytes) -> ListText:
     encoding = detect_encoding(data, SPREADSHEETS)
+    # A row that was appended in a code page overrules the mark, which must not become part of a heading.
+    data = data.removeprefix(BOM_UTF8)
     try:
         return ListText(normalize_text(data.decode(encoding)).rstrip("\0"), encoding)
     except UnicodeDecodeError:
