@@ -80,6 +80,10 @@ class GuestTests(SchoolCase):
         click(head, "#settings-open", "#settings-private", "#settings-form footer button")
         head.expect_text("#question").to_match(r"(?s) 2 .*vera")
         self.check_screen(head, "reopen")
+        head.press(Keys.ENTER)  # A second Enter after the form's must not publish the past.
+        head.wait_until_gone("#question[open], #settings-form[inert]")
+        self.assertTrue(self.write("root", "settings", channel="project-01")["settings"]["privado"])
+        click(head, "#settings-form footer button")
         head.confirm()
         head.wait_until_gone("dialog[open]")
 

@@ -140,7 +140,7 @@ export class Settings {
     if (!help) return send();
     const name = this.board.shown(`#${channel}`);
     const texts = { title: say('saveQuestion', { name }), help, button: say('save') };
-    question({ ...texts, details, send, isDestructive: true });
+    question({ ...texts, details, send, focusesCancel: true, isDestructive: true });
     // The form lost the focus while the board was asked, and `attempt` can return it only after the question.
     await new Promise((resolve) => find('question').addEventListener('close', resolve, { once: true }));
   }
