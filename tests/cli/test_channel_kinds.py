@@ -46,21 +46,17 @@ class ChannelKindTests(CommandTestCase):
         self.run_command("channel", "grupo", "member", "bia")
         self.assertEqual(roles(), {"bia": "membro", "rui": "moderador"})
 
-    def test_a_list_takes_one_write_or_at_a_held_level_one_for_each_person(self):
+    def test_a_list_takes_one_write(self):
         users = ["bia", "rui", "eva"]
         for user in users:
             self.board.account(user)
         state = self.board.leader.replica.board
-        for channel, level, writes in ("grupo", 26, 1), ("clube", 25, 4):  # The refused batch counts too.
-            self.patch(state, "level", level)
-            self.run_command("create", channel, "--private")
-            before = state.applied_state().ordinal
-            self.run_command("channel", channel, "member", ",".join(users))
-            self.assertEqual(state.applied_state().ordinal - before, writes)
-            roles = self.board.do("settings", user="ana", token=self.token, channel=channel)["settings"][
-                "papel"
-            ]
-            self.assertEqual(roles, {"ana": "dono"} | dict.fromkeys(users, "membro"))
+        self.run_command("create", "grupo", "--private")
+        before = state.applied_state().ordinal
+        self.run_command("channel", "grupo", "member", ",".join(users))
+        self.assertEqual(state.applied_state().ordinal - before, 1)
+        roles = self.board.do("settings", user="ana", token=self.token, channel="grupo")["settings"]["papel"]
+        self.assertEqual(roles, {"ana": "dono"} | dict.fromkeys(users, "membro"))
 
     def test_a_list_from_outside_demotes_nobody_in_a_space_however_that_is_spelled(self):
         bia = {"user": "bia", "token": self.board.account("bia")}

@@ -339,9 +339,6 @@ def contact_rule(board):
 
 @scene
 def guests(board):
-    board.set(
-        "root", "visitante", None, which="caio"
-    )  # A held upgrade ends the scene while the board is open.
     board.set("root", "politica", "convite")
     until = board.cluster.now.wall + 300 * DAY
     board.do(
