@@ -182,7 +182,7 @@ async def apply_subcommand(
         kept = [person.name for person in await resolve_people(host, users)] if users else []
         question = await question_for(host, channel, setting, value, kept)
         for line in question.lines:
-            host.show.console.print_error(line)
+            host.show.print_notice(line)
         if question.lines:
             await confirm(question)
         await board.set(setting, value, channel=channel, keep_guests=kept)

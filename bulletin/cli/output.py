@@ -217,7 +217,11 @@ class Printer:
 
     def notice(self, template: str, **values: object) -> None:
         """Translate a message, and print it on standard error."""
-        self.console.print_error(self.translate(template, **values))
+        self.print_notice(self.translate(template, **values))
+
+    def print_notice(self, text: str) -> None:
+        """Like `notice`, for a text that is translated already."""
+        self.console.print_error(text)
 
     def translate(self, template: str, **values: object) -> str:
         """Translate a message, and fill in its values with control characters escaped."""

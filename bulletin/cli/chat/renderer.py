@@ -155,8 +155,8 @@ class Renderer(Printer):
     def line(self, text: str) -> None:
         self._print(self._rows(text, Style.NOTICE))
 
-    def notice(self, template: str, **values: object) -> None:
-        self._print(self._rows(self.translate(template, **values), Style.NOTICE), is_notice=True)
+    def print_notice(self, text: str) -> None:
+        self._print(self._rows(text, Style.NOTICE), is_notice=True)
 
     def error(self, template: str, **values: object) -> None:
         """Print an error, and count it for a script's exit status."""
