@@ -8,6 +8,7 @@ from contextlib import closing
 from itertools import count, product
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from unittest.mock import patch
 
 import apsw
 
@@ -128,7 +129,9 @@ class Backups:
         return directory
 
     def make(self):
-        back_up(self.save_server(), file := self._new_path(), ignore_progress)
+        server, file = self.save_server(), self._new_path()
+        with patch("time.time_ns", return_value=int(self._board.cluster.now.wall * 1e9)):
+            back_up(server, file, ignore_progress)
         return file
 
     def restore(self, file, *bring_back, over=None):

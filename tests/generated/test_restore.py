@@ -17,6 +17,7 @@ from bulletin.core.board.settings import (
     IDENTITY_OWNER,
     JOIN_LINK,
     KEEP_POSTS,
+    LINKED_IDENTITY,
     PASSWORD as VERIFIER,
     ROLE,
     TOKEN,
@@ -24,6 +25,7 @@ from bulletin.core.board.settings import (
     WEBHOOK,
 )
 from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
+from bulletin.core.repairs.merge_report import Kept
 from bulletin.core.repairs.merging import BACKUP_MERGED
 from bulletin.core.server.auth.passwords import SCRYPT
 from bulletin.i18n import UserError
@@ -276,6 +278,17 @@ class ChannelTests(RestoreCase):
             self.assertEqual(settings.get_all(ROLE, channel), {"ana": "dono", "caio": "membro"})
         self.assertEqual(self.bring_back("apagado").kept.readmitted, {"apagado": ["bia"]})
 
+    def test_joining_a_recreated_channel_does_not_readmit_to_the_deleted_one(self):
+        self.create_private("diretoria", "bia", "caio")
+        self.back_up()
+        self.set("ana", "papel", None, channel="diretoria", which="bia")
+        self.set("ana", "removido", channel="diretoria")
+        self.create_private("diretoria", "bia", "caio")
+        self.set("ana", "papel", None, channel="diretoria", which="caio")
+        self.assertEqual(
+            self.restore().settings.get_all(ROLE, "diretoria"), {"ana": "dono", "caio": "membro"}
+        )
+
     def test_lifted_retention_limit_is_not_taken_for_a_deletion(self):
         self.create_space("turma", "bia")
         self.back_up()
@@ -413,6 +426,8 @@ class SecondAttemptTests(RestoreCase):
         board.set("ana", "papel", "membro", channel="diretoria", which="bia")
         board.set("ana", "guardar_posts", 5, channel="forum")
         board.do("ana", "create_webhook", channel="geral", name="alerta", key=key("alerta"))
+        board.do("caio", "login", password=PASSWORD)  # Only the token records this last event.
+        board.jump_clock(1)
 
     def restore_monday(self):
         """Leave the directories as the command does."""
@@ -433,10 +448,7 @@ class SecondAttemptTests(RestoreCase):
         self.assert_kept(self.bring_back(over=self.data))
 
     def test_restrictions_that_were_made_on_the_first_attempt_stay_too(self):
-        attempt = CheckedBoard()  # It has the same history as the original until Monday.
-        founding(attempt)
-        self.live_until_monday(attempt)
-        attempt.jump_clock(3600)
+        attempt = self.start_attempt()
         attempt.set("ana", "papel", None, channel="diretoria", which="bia")
         [webhook] = attempt.state.settings.get_all(WEBHOOK, "geral")
         attempt.do("ana", "revoke_webhook", channel="geral", webhook=webhook)
@@ -446,15 +458,104 @@ class SecondAttemptTests(RestoreCase):
         attempt.set("root", "senha", None, which="bia")
         attempt.do("ana", "trash", channel="forum")
         attempt.set("ana", "ficha", None, which=token_id(attempt.tokens["ana"]))
+        self.assert_kept(
+            self.restore_over(attempt),
+            roles=["bia"], webhooks=1, locked=["bia", "caio"], logins=["ana", "bia", "caio"], deleted_posts=1,
+            removed=["davi"], trashed=["forum"],
+        )  # fmt: skip
+
+    def test_password_stays_locked_if_its_owner_has_logged_out_after_the_change(self):
+        attempt = self.start_attempt()
+        attempt.do("caio", "login", password=PASSWORD, new_password="outro segredo")
+        attempt.set("caio", "ficha", None, which=token_id(attempt.tokens["caio"]))
+        self.assertIn("caio", self.restore_over(attempt).kept.names[Kept.LOCKED])
+
+    def test_name_that_got_its_first_password_is_not_free_again(self):
+        attempt = self.start_attempt()
+        attempt.register("davi")
+        self.assertTrue(self.restore_over(attempt).settings.users.has_password("davi"))
+
+    def test_last_login_before_the_older_backup_stays_ended(self):
+        attempt = self.start_attempt()
+        attempt.set("caio", "ficha", None, which=(login := token_id(attempt.tokens["caio"])))
+        self.assertNotIn(login, self.restore_over(attempt).settings.get_all(TOKEN, "caio"))
+
+    def test_webhook_of_a_removed_person_stays_revoked(self):
+        attempt = self.start_attempt()
+        attempt.set("root", "banido", which="ana")
+        self.assertFalse(self.restore_over(attempt).settings.get_all(WEBHOOK, "geral"))
+
+    def test_identity_that_a_reset_has_unlinked_stays_unlinked(self):
+        attempt = self.start_attempt()
+        for board in self.board, attempt:
+            board.do(OPERATOR, "sso_set", **PROVIDER)
+            board.jump_clock(0)  # The server fetches the provider's keys.
+            board.do("gil", "sso_login", **board.id_token("ladrao"), create=True)
+        self.back_up()
+        attempt.do(OPERATOR, "create_link", kind="reset", which="gil", key=key("reset"))
+        attempt.do("gil", "reset_password", key=key("reset"), password="outro segredo")
+        self.assertIsNone(self.restore_over(attempt).settings.get(LINKED_IDENTITY, "gil"))
+
+    def test_channel_that_was_deleted_and_recreated_returns_into_the_trash(self):
+        attempt = self.start_attempt()
+        attempt.set("ana", "removido", channel="forum")
+        attempt.do("ana", "channel", channel="forum")
+        self.assertIn("forum", self.restore_over(attempt).settings.trash.hidden)
+
+    def test_imported_account_that_was_claimed_in_between_is_not_locked(self):
+        self.do(OPERATOR, "import_user", user="antiga", source="slack", verifier="01")
+        self.monday = self.backups.make()
+        self.do(OPERATOR, "create_link", kind="reset", which="antiga", key=key("reset"))
+        self.do("antiga", "reset_password", key=key("reset"), password=PASSWORD)
+        self.back_up()
+        self.restore_monday()
+        self.assert_kept(self.bring_back(over=self.data))
+
+    def test_grants_stay_revoked_after_logging_out_everywhere(self):
+        self.do("ana", "add_bot", name="ladrao", key=key("ladrao"))
+        self.back_up()
+        attempt = self.start_attempt()
+        attempt.do("ana", "end_logins", revoke=True)
+        settings = self.restore_over(attempt).settings
+        self.assertFalse(settings.get_all(WEBHOOK, "geral"))
+        self.assertFalse(settings.get_all(TOKEN, "ladrao"))
+
+    def test_restrictions_count_although_the_original_board_had_a_future_date(self):
+        self.board.jump_clock(7200)
+        self.do("ana", "publish", channel="geral", message="oi")
+        attempt = self.start_attempt()
+        attempt.set("ana", "papel", None, channel="diretoria", which="bia")
+        self.assertIsNone(self.restore_over(attempt).settings.get(ROLE, "diretoria", "bia"))
+
+    def test_third_attempt_keeps_the_restrictions_of_the_first(self):
+        attempt = self.start_attempt()
+        attempt.set("ana", "papel", None, channel="diretoria", which="bia")
+        attempt.do("caio", "login", password=PASSWORD, new_password="outro segredo")
+        self.save_attempt(attempt)
+        second = self.backups.restore(self.monday, over=self.data)
+        (self.data / "server1").rename(self.data / "server1.old.old")
+        shutil.copytree(second.directory, self.data / "server1")
+        restored = self.bring_back(over=self.data)
+        self.assertIsNone(restored.settings.get(ROLE, "diretoria", "bia"))
+        self.assertIn("caio", restored.kept.names[Kept.LOCKED])
+
+    def start_attempt(self):
+        """Return a board that has the same history as the original until Monday."""
+        attempt = CheckedBoard()
+        founding(attempt)
+        self.live_until_monday(attempt)
+        attempt.jump_clock(3600)
+        return attempt
+
+    def save_attempt(self, attempt):
         attempt.check_invariants()
         shutil.copytree(self.backups.save_server(), self.data / "server1.old")
         save_disk(attempt.disk, self.data / "server1")
         self.mark_as_restored_from_monday(self.data / "server1")
-        self.assert_kept(
-            self.bring_back(over=self.data),
-            roles=["bia"], webhooks=1, locked=["bia", "caio"], logins=["ana", "bia", "caio"], deleted_posts=1,
-            removed=["davi"], trashed=["forum"],
-        )  # fmt: skip
+
+    def restore_over(self, attempt):
+        self.save_attempt(attempt)
+        return self.bring_back(over=self.data)
 
     def mark_as_restored_from_monday(self, server):
         """Give a server the cluster id and the provenance of a board that was restored from Monday's backup."""

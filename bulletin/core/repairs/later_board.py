@@ -9,11 +9,19 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.merges import Merge
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.board.settings import AUDIT_LOG, BULK_DELETED, CREATED, DECLARED, TRUSTED_DATE
+from bulletin.core.board.settings import (
+    AUDIT_LOG,
+    BOT,
+    BULK_DELETED,
+    CREATED,
+    DECLARED,
+    IMPORTED_USER,
+    TRUSTED_DATE,
+)
 from bulletin.core.board.state import BoardState
 
-_CONSULTED: Final = frozenset({AUDIT_LOG, BULK_DELETED, CREATED})
-"""These settings are not merged, but they show what has happened to a post or a channel."""
+_CONSULTED: Final = frozenset({AUDIT_LOG, BOT, BULK_DELETED, CREATED, IMPORTED_USER})
+"""These settings are not merged, but they show what has happened to a post, a channel or an account."""
 
 
 class ChangedPost(NamedTuple):

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable
+from itertools import takewhile
 from typing import Final
 
 from bulletin.core.board.handlers.retention import retention_limits
@@ -133,7 +134,9 @@ class MergeScope:
 
         A channel that was deleted or moved has no other record of them.
         """
-        roles = {each.whom: each.value for each in self._later_entries[channel] if each.action == ROLE}
+        # The entries after a deletion are about another channel of this name.
+        entries = takewhile(lambda each: each.action != REMOVED, self._later_entries[channel])
+        roles = {each.whom: each.value for each in entries if each.action == ROLE}
         return {user for user, role in roles.items() if role is None} - self.brought_back.people
 
     def _exists_in_both(self, channel: str) -> bool:

@@ -4,14 +4,17 @@ For example, an operator restores Monday's backup on Friday, and then prefers Th
 the board that was made from Monday's. It lacks the roles and passwords of Tuesday, although nobody has revoked
 them, and it can't know that a post of Tuesday was deleted on Friday. So Thursday's backup is compared with the
 *original* board, which the first restore has moved aside. The first attempt adds only what was done on it.
+So does each further attempt, if the operator has tried several older backups.
 """
 
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.grants import grants_of
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.handlers.logins import GRANTS_REVOKED
 from bulletin.core.board.merges import Merge, merge_values
 from bulletin.core.board.personal_data import Address
 from bulletin.core.board.setting_rules import Key
@@ -23,11 +26,13 @@ from bulletin.core.board.settings import (
     BARRED,
     BLOCKED,
     BOT,
-    DELETING,
+    EMAIL,
     ERASED,
     GUEST,
+    IDENTITY_OWNER,
     JOIN_LINK,
     LINK,
+    LINKED_IDENTITY,
     MAY_INVITE,
     PASSWORD,
     REMOVED,
@@ -41,30 +46,35 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.repairs.later_board import ChangedPost, LaterBoard, rows_of
 
+LOCKED_SUFFIX: Final = b"locked by restore"
+"""Ends the verifier with which a restore locks an account. That tells it from a password that was set later."""
+
 _CHANGED_BY_ACTION: Final[Mapping[str, tuple[AnySetting, ...]]] = {
     BOT: (TOKEN,),
     GUEST: (GUEST, ADMINISTRATOR, MAY_INVITE),
+    IDENTITY_OWNER: (LINKED_IDENTITY,),
     LINK: (LINK, JOIN_LINK),
-    REMOVED: (REMOVED, DELETING),
     ROLE: (ROLE, BARRED),
     ROSTER_CHANGED: (ROLE, BARRED),
 }
 """Any other action of the audit log changes only the setting that has its name."""
 
-_MARKS: Final = frozenset({DELETING, ERASED, REMOVED, TRASHED})
+_MARKS: Final = frozenset({ERASED, TRASHED})
 """These are declared with `Merge.BY_STEP`, and restrict if either board has them."""
 
 
-def add_first_attempt(original: LaterBoard, attempt: LaterBoard) -> LaterBoard:
-    """Return the original board, with the restrictions that were made on the first attempt."""
+def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> LaterBoard:
+    """Return the original board, with the restrictions that were made on an attempt.
+
+    :param forked_at: when the attempt's backup was made. Up to then, both boards have the same history.
+    """
     settings, later = BoardSettings(rows_of(original.settings), []), attempt.settings
     # The audit log tells the values that somebody has changed from those that the older backup merely lacked.
-    addresses = {
-        address
-        for entry in later.get_all(AUDIT_LOG).values()
-        if entry.time > original.time
-        for address in _changed_by(entry, settings, later)
-    }
+    entries = [each for each in later.get_all(AUDIT_LOG).values() if each.time > forked_at]
+    addresses = {address for entry in entries for address in _changed_by(entry, settings, later)}
+    locked = _changed_passwords(original, attempt)
+    # A reset removes the e-mail address and the linked identity, since they may be an intruder's.
+    addresses.update(_addresses(EMAIL, locked, settings), _addresses(LINKED_IDENTITY, locked, settings))
     for setting in BANNED, BLOCKED, ERASED:
         addresses.update(_addresses(setting, later.by_subject(setting), later))
     for setting, subject, which in sorted(addresses):
@@ -73,8 +83,15 @@ def add_first_attempt(original: LaterBoard, attempt: LaterBoard) -> LaterBoard:
             merge, settings.get(setting, subject, which), later.get(setting, subject, which)
         )
         settings.set(setting, subject, which, merged)
-    changed_passwords = {subject for setting, subject, _ in addresses if setting == PASSWORD}
-    _end_logins(settings, later, original.time, changed_passwords)
+    for channel in sorted({each.channel for each in entries if each.action == REMOVED}):
+        settings.set(REMOVED, channel, "", True)  # The attempt lacks this mark if the name is in use again.
+    for user in sorted(locked):
+        settings.set(PASSWORD, user, "", b"changed")  # It differs from the backup's, whichever that is.
+    for user in sorted(settings.by_subject(TOKEN)):
+        for id_, token in sorted(settings.get_all(TOKEN, user).items()):
+            # The attempt has inherited the older logins, so it lacks one of them only if that has ended.
+            if user in locked or (token.issued_at <= forked_at and later.get(TOKEN, user, id_) is None):
+                settings.set(TOKEN, user, id_, None)
     return attrs.evolve(
         original,
         level=max(original.level, attempt.level),
@@ -90,7 +107,7 @@ def _addresses(setting: AnySetting, subjects: Iterable[str], *boards: BoardSetti
         yield from ((setting, subject, which) for each in boards for which in each.get_all(setting, subject))
 
 
-def _changed_by(entry: AuditEntry, *boards: BoardSettings) -> Iterator[Address]:
+def _changed_by(entry: AuditEntry, original: BoardSettings, attempt: BoardSettings) -> Iterator[Address]:
     """Yield the values that an entry's action may have changed."""
     own = [any_setting(entry.action)] if entry.action in RULES else []
     for setting in _CHANGED_BY_ACTION.get(entry.action, own):
@@ -99,34 +116,28 @@ def _changed_by(entry: AuditEntry, *boards: BoardSettings) -> Iterator[Address]:
         if rule.key is Key.USER and entry.whom:
             yield setting, subject, entry.whom
         else:
-            yield from _addresses(setting, [subject], *boards)
+            yield from _addresses(setting, [subject], original, attempt)
+    # These actions also revoke the bots' tokens, webhooks and links that a user has created.
+    if entry.action in (BANNED, BOT, GRANTS_REVOKED, GUEST):
+        user = entry.by if entry.action == GRANTS_REVOKED else entry.whom
+        yield from (grant.address for grant in grants_of(original, user, 0.0))
 
 
-def _end_logins(
-    settings: BoardSettings, attempt: BoardSettings, replaced_at: float, changed_passwords: Container[str]
-) -> None:
-    """End the logins that the first attempt has ended, and lock the accounts whose password it has changed.
+def _changed_passwords(original: LaterBoard, attempt: LaterBoard) -> set[str]:
+    """Return the users whose password was set, changed or removed on the attempt.
 
-    The audit log lacks what people do themselves. But a login that the attempt lacks has ended if it is older
-    than something that the attempt has inherited. And whoever changes a password logs in with it.
-
-    :param changed_passwords: the users whose password an administrator has set or removed.
+    A password that has changed only on the original board differs too. But then the first restore has locked
+    the account, unless it is an imported one that was still unclaimed.
     """
-    logins = attempt.by_subject(TOKEN)
-    times = [token.issued_at for tokens in logins.values() for token in tokens.values()]
-    times += [entry.time for entry in attempt.get_all(AUDIT_LOG).values()]
-    inherited_until = max((each for each in times if each <= replaced_at), default=0.0)
-    for user in sorted(settings.by_subject(PASSWORD)):
-        tokens = logins.get(user, {})
-        has_logged_in = any(each.issued_at > replaced_at for each in tokens.values())
-        is_locked = user in changed_passwords or (
-            has_logged_in and attempt.get(PASSWORD, user) != settings.get(PASSWORD, user)
-        )
-        if is_locked:
-            settings.set(PASSWORD, user, "", b"changed")  # It differs from the backup's, whichever that is.
-        for id_, token in sorted(settings.get_all(TOKEN, user).items()):
-            if is_locked or (token.issued_at <= inherited_until and id_ not in tokens):
-                settings.set(TOKEN, user, id_, None)
+    before, after = original.settings, attempt.settings
+    return {
+        user
+        for user in {*before.by_subject(PASSWORD), *after.by_subject(PASSWORD)}
+        if user in attempt.streams
+        and (verifier := after.get(PASSWORD, user)) != before.get(PASSWORD, user)
+        and not (verifier or b"").endswith(LOCKED_SUFFIX)
+        and not after.users.is_unclaimed(user)
+    }
 
 
 def _latest_changes(*boards: LaterBoard) -> list[ChangedPost]:

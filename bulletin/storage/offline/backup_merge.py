@@ -13,6 +13,7 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import N_
 from bulletin.core.repairs.merge_scope import BroughtBack, UnknownName, find_brought_back
+from bulletin.core.repairs.second_attempt import LOCKED_SUFFIX
 from bulletin.core.server.auth.passwords import ARGON2ID, SALT_BYTES, verifier_of
 from bulletin.core.store.records import SEQ_MAX, RowDamaged, decode_posts, post_key
 from bulletin.i18n import UserError
@@ -43,7 +44,8 @@ class StoredPosts:
 
 def random_verifier() -> bytes:
     """Return a verifier that no password matches, but that takes as long to check as any other."""
-    return verifier_of(ARGON2ID + token_bytes(SALT_BYTES), token_bytes(_KEY_BYTES))
+    verifier = verifier_of(ARGON2ID + token_bytes(SALT_BYTES), token_bytes(_KEY_BYTES))
+    return verifier[: -len(LOCKED_SUFFIX)] + LOCKED_SUFFIX
 
 
 def look_up_names(board: BoardState, names: tuple[str, ...]) -> BroughtBack:

@@ -3,9 +3,9 @@
 import gc
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from itertools import batched
+from itertools import batched, groupby
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import apsw
 import attrs
@@ -16,7 +16,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.core.repairs.dropping import Cut
 from bulletin.core.repairs.later_board import ChangedPost, LaterBoard
-from bulletin.core.repairs.second_attempt import add_first_attempt
+from bulletin.core.repairs.second_attempt import add_attempt
 from bulletin.core.store.records import post_key
 from bulletin.i18n import UserError
 from bulletin.storage.offline.backup_file import read_backup_history, reading_backup
@@ -60,6 +60,18 @@ class LaterData:
     first_attempt: Path | None = None
 
 
+class _Candidate(NamedTuple):
+    """A server that may have later data than the backup.
+
+    :param forked_at: if its board stems from an older backup, the time of that one in seconds since the epoch.
+    """
+
+    recovered: int
+    end: tuple[int, int]
+    directory: Path
+    forked_at: float | None
+
+
 def find_later_data(data: Path, file: Path) -> tuple[LaterData | None, Mapping[Path, str]]:
     """Read the newest readable server in a stopped board's directory whose data is later than a backup.
 
@@ -74,50 +86,80 @@ def find_later_data(data: Path, file: Path) -> tuple[LaterData | None, Mapping[P
     with reading_backup(file) as backup, report_failed_comparison():
         history = read_backup_history(backup.connection)
         provenance = read_provenance(backup.connection, history.cluster)
-        later = _read_newest([*servers, *find_quarantined_directories(data)], history, provenance, unreadable)
-        if later is None or not later.has_skipped_backup:
-            return later, unreadable
-        retired = {
-            *find_moved_aside(data),
-            *(each for server in servers for each in find_moved_aside(server)),
-        }
-        directories = [each for folder in sorted(retired) for each in find_server_directories(folder)]
-        original = _read_newest(directories, history, provenance, unreadable, is_original=True)
-        if original is None:
-            return later, unreadable
-        board = add_first_attempt(original.board, later.board)
-        return attrs.evolve(original, board=board, first_attempt=later.directory), unreadable
+        current = _find_candidates(
+            [*servers, *find_quarantined_directories(data)], history, provenance, unreadable
+        )
+        if (newest := _read_newest(current, history, unreadable)) is None:
+            return None, unreadable
+        server, later = newest
+        if server.forked_at is not None:
+            retired = _find_candidates(
+                _find_retired(data, servers), history, provenance, unreadable, is_retired=True
+            )
+            if (original := _read_original(retired, history, unreadable)) is None:
+                later = attrs.evolve(later, has_skipped_backup=True)
+            else:
+                board = add_attempt(original.board, later.board, server.forked_at)
+                later = attrs.evolve(original, board=board, first_attempt=later.directory)
+        return attrs.evolve(later, backup_time=provenance.backed_up / 1e9), unreadable
+
+
+def _find_retired(data: Path, servers: Iterable[Path]) -> list[Path]:
+    """Return the servers that earlier recoveries have moved aside."""
+    folders = {folder for each in (data, *servers) for folder in find_moved_aside(each)}
+    return [each for folder in sorted(folders) for each in find_server_directories(folder)]
+
+
+def _find_candidates(
+    directories: Iterable[Path], history: History, provenance: Provenance, unreadable: dict[Path, str],
+    *, is_retired: bool = False,
+) -> list[_Candidate]:  # fmt: skip
+    """Return the servers whose data may be later than the backup with this history and provenance.
+
+    :param is_retired: whether they were moved aside. Such a server counts even if it ends with the backup.
+    """
+    candidates = []
+    for directory in directories:
+        with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
+            own, forked_at = read_provenance(server.connection, server.document.cluster), None
+            if server.document.cluster == history.cluster:
+                is_later = server.end > history.end or (is_retired and server.end == history.end)
+            else:
+                is_later = own.succeeds(provenance)
+                shared_until = own.shared_until(history.cluster, provenance)
+                forked_at = shared_until / 1e9 if shared_until < provenance.backed_up else None
+            if is_later:
+                candidates.append(_Candidate(own.recovered, server.end, directory, forked_at))
+    return candidates
+
+
+def _read_original(
+    retired: Sequence[_Candidate], history: History, unreadable: dict[Path, str]
+) -> LaterData | None:
+    """Read the newest board that has all of the backup's history, and add the attempts that followed it."""
+    newest = _read_newest([each for each in retired if each.forked_at is None], history, unreadable)
+    if newest is None:
+        return None
+    server, original = newest
+    attempts = sorted(each for each in retired if each.recovered > server.recovered)
+    for _, servers in groupby(attempts, key=lambda each: each.recovered):
+        match _read_newest([*servers], history, unreadable):
+            case _Candidate(forked_at=float(forked_at)), attempt:
+                original = attrs.evolve(original, board=add_attempt(original.board, attempt.board, forked_at))
+    return original
 
 
 def _read_newest(
-    directories: Iterable[Path], history: History, provenance: Provenance, unreadable: dict[Path, str],
-    *, is_original: bool = False,
-) -> LaterData | None:  # fmt: skip
-    """Read the newest of these servers whose data is later than the backup with this history and provenance.
-
-    :param is_original: take only data that has all of the backup's history, even if it has nothing more.
-    """
-    ranks, skipping = {}, set()
-    for directory in directories:
-        with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
-            own = read_provenance(server.connection, server.document.cluster)
-            if server.document.cluster == history.cluster:
-                is_later = server.end > history.end or (is_original and server.end == history.end)
-            elif own.has_skipped(history.cluster, provenance):
-                is_later = own.succeeds(provenance) and not is_original
-                skipping.add(directory)
-            else:
-                is_later = own.succeeds(provenance)
-            if is_later:
-                ranks[directory] = own.recovered, *server.end
-    for directory in sorted(ranks, key=ranks.__getitem__, reverse=True):
-        later = None
+    candidates: Sequence[_Candidate], history: History, unreadable: dict[Path, str]
+) -> tuple[_Candidate, LaterData] | None:
+    """Read the newest of these servers that is readable and doesn't conflict with the backup's history."""
+    for candidate in sorted(candidates, key=lambda each: (each.recovered, each.end), reverse=True):
+        directory, later = candidate.directory, None
         with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
             later = _read_unless_forked(directory, server, history)
         gc.collect()  # A board's indexes refer to each other, and another board is loaded next.
         if later is not None:
-            backed_up = provenance.backed_up / 1e9
-            return attrs.evolve(later, backup_time=backed_up, has_skipped_backup=directory in skipping)
+            return candidate, later
     return None
 
 

@@ -44,14 +44,18 @@ class Provenance:
         """Return whether this board stems from the same one as a backup, and was recovered after it was made."""
         return self.origin == backup.origin and self.recovered > max(backup.backed_up, backup.recovered)
 
-    def has_skipped(self, cluster: bytes, backup: Provenance) -> bool:
-        """Return whether this board lacks part of a backup's history, because it stems from an older backup.
+    def shared_until(self, cluster: bytes, backup: Provenance) -> int:
+        """Return the time up to which this recovered board has the same history as a backup.
+
+        That is before the backup was made if this board stems from an older one.
 
         :param cluster: the backup's cluster id.
         """
-        # A board that is not listed is older than all that are, or is a recovery that was abandoned.
-        first = min(self.inherited.values(), default=backup.backed_up)
-        return backup.backed_up > self.inherited.get(cluster, first)
+        theirs = {**backup.inherited, cluster: backup.backed_up}
+        shared = (min(time, theirs[each]) for each, time in self.inherited.items() if each in theirs)
+        # Earlier versions recorded no predecessors. Their board is older than all that are listed, or is a
+        # recovery that was abandoned.
+        return max(shared, default=min([backup.backed_up, *self.inherited.values()]))
 
 
 def read_provenance(tables: apsw.Connection, cluster: bytes) -> Provenance:
