@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
 
 import js from '@eslint/js';
@@ -45,6 +46,26 @@ const layers = {
         const message = `"${toFeature}" must precede "${fromFeature}" in FEATURES of eslint.config.js.`;
         context.report({ node: source, message });
       }
+    },
+  }),
+};
+
+// ESLint parses one file at a time, so the other files' imports are read from their text.
+// JSDoc comments are removed first, since an import of a type loads nothing.
+const JSDOC = /\/\*\*.*?\*\//gs;
+const IMPORTED_PATH = /(?:\bfrom |\bimport\(|^import )'(\.[^']+\.js)'/gm;
+const importsByFile = new Map();
+const importsOf = (file) => importsByFile.getOrInsertComputed(file, () =>
+  [...readFileSync(file, 'utf8').replace(JSDOC, '').matchAll(IMPORTED_PATH)]
+    .map(([, path]) => resolve(dirname(file), path)));
+
+const noCircles = {
+  create: (context) => ({
+    'ImportDeclaration, ImportExpression'({ source }) {
+      const reached = new Set([resolve(dirname(context.filename), source.value)]);
+      for (const file of reached) for (const next of importsOf(file)) reached.add(next);
+      if (!reached.has(context.filename)) return;
+      context.report({ node: source, message: 'This import closes a circle. Move the shared part out.' });
     },
   }),
 };
@@ -102,9 +123,21 @@ export default [
     files: [`${PAGE}/**/*.js`],
     languageOptions: { ecmaVersion: 2022, globals: globals.browser },
     plugins: {
-      local: { rules: { layers, 'require-ts-check': requireTsCheck, 'survives-bundling': survivesBundling } },
+      local: {
+        rules: {
+          layers,
+          'no-circles': noCircles,
+          'require-ts-check': requireTsCheck,
+          'survives-bundling': survivesBundling,
+        },
+      },
     },
-    rules: { 'local/layers': 'error', 'local/survives-bundling': 'error', 'no-undef': 'error' },
+    rules: {
+      'local/layers': 'error',
+      'local/no-circles': 'error',
+      'local/survives-bundling': 'error',
+      'no-undef': 'error',
+    },
   },
   { files: [`${PAGE}/**/*.js`], ignores: UNTYPED, rules: { ...rules, 'local/require-ts-check': 'error' } },
   {

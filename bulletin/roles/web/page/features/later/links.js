@@ -7,7 +7,7 @@ import { destinationOf } from '../../state/later.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 
-export const say = sentenceTable({
+const say = sentenceTable({
   saved: 'Saved posts',
   scheduled: 'Scheduled',
   stopped: 'Not sent: {count}',

@@ -11,7 +11,6 @@ import { savedKey } from '../../state/later.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
-import { say as sayOfLinks } from './links.js';
 import { LiveList } from './list.js';
 import { askToRemind, reminderTime } from './remind.js';
 import { say } from './sentences.js';
@@ -53,7 +52,7 @@ class SavedList {
   /** @param {Store} board */
   constructor(board) {
     this.board = board;
-    this.view = new LiveList(board, 'saved-posts', sayOfLinks('saved'), () => this.#draw(),
+    this.view = new LiveList(board, 'saved-posts', say('savedTitle'), () => this.#draw(),
       () => this.#reread());
     this.#more.onclick = () => this.loadMore();
     this.view.list.after(this.#more);

@@ -11,7 +11,6 @@ import { nextWeekly } from '../../model/local-time.js';
 import { destinationOf } from '../../state/later.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
-import { say as sayOfLinks } from './links.js';
 import { LiveList } from './list.js';
 import { say } from './sentences.js';
 import { TimeFields, describeTime, refusal, textField } from './time-fields.js';
@@ -119,7 +118,7 @@ export async function openScheduled(board, name) {
     const saved = await view.readSaved(listed().flatMap(({ about }) => about ?? []), { reminded: true });
     reminded = new Map(saved.map(({ number, post }) => [number, post]));
   };
-  const view = new LiveList(board, 'scheduled-posts', sayOfLinks('scheduled'), show, reread);
+  const view = new LiveList(board, 'scheduled-posts', say('scheduledTitle'), show, reread);
   show();
   await view.refresh();
 }

@@ -25,6 +25,8 @@ export const say = sentenceTable({
   postAsText: 'Post as text',
   textQuestion: 'Post this as text?',
   needsPassword: 'This sets no reminder, because reminders need a password. You can set one in your profile.',
+  savedTitle: 'Saved posts',
+  scheduledTitle: 'Scheduled',
   noSaved: 'You have no saved posts.',
   unavailable: 'This post was deleted, or you can no longer read it.',
   removed: 'Removed from your saved posts.',
