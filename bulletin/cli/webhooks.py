@@ -31,7 +31,6 @@ if TYPE_CHECKING:
         Option("name", TEXT, N_("the name that the webhook posts as"), "webhook"),
         Option("list", FLAG, N_("show the webhooks of the channel")),
         Option("revoke", TEXT, N_("revoke the webhook with this id (see --list)")),
-        Option("invite", TEXT, N_("ignored: a webhook needs no invitation code")),
         YES,
     ),
     covers_channel=True,

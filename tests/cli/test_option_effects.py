@@ -114,7 +114,7 @@ TESTED_ELSEWHERE = re.compile(
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
     r"|space sync --(adopt|remove-left)|users --(keep-invitations|map|unless-in-use)|vote --remove"
     r"|scheduled edit --.*|keys --internal"
-    r"|(policy|purpose|remove-machine|sso (setup|optional)|webhook) --yes|webhook --invite"
+    r"|(policy|purpose|remove-machine|sso (setup|optional)|webhook) --yes"
 )
 """These act on files or other processes, after a successful write, or only on rare data."""
 

@@ -24,7 +24,7 @@ class WebhookTests(CommandTestCase):
         return self.board.ask("hook", user=name, channel=channel, token=key, message="oi")["status"] != "erro"
 
     def test_webhook_is_listed_and_can_post_until_it_is_revoked(self):
-        (first,) = self.run_command("webhook", "GERAL", "--name", "a/b", "--invite", "unused")
+        (first,) = self.run_command("webhook", "GERAL", "--name", "a/b")
         (second,) = map(json.loads, self.run_command("--json", "webhook", "geral"))
         self.assertEqual((self.can_post_to(first), self.can_post_to(second["address"])), (True, True))
         listed = [json.loads(line) for line in self.run_command("--json", "webhook", "geral", "--list")]
