@@ -32,7 +32,7 @@ _STYLE_PADDING: Final = re.compile(
 """A stylesheet's comments and needless blanks, which bundles omit. The group is a string, which stays."""
 _UNSUPPORTED: Final = re.compile(r"\n(?:import|export)[ {].*")
 
-_REGISTRY: Final = "const $modules = (globalThis[Symbol.for('modules 2.0')] ??= {});\n"
+_REGISTRY: Final = "const $modules = (globalThis[Symbol.for('modules 3.0')] ??= {});\n"
 """Change the symbol's name when new bundles can't work with the modules of a page from the previous release.
 
 In such a page, the new bundles then fail to load, and the page offers a reload.
