@@ -112,7 +112,7 @@ class ExportDirectory:
 
     :param board: the board's address.
     :param board_id: the id that a restore changes. A restored board has lost posts, and reuses their numbers,
-        so it must not update an earlier export. It is empty for an export that is always written anew.
+        so it must not update an earlier export. It is empty for an export that is always rewritten in full.
     :raises UserError: exporting there would overwrite other files, or another export.
     """
 

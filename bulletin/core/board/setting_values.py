@@ -63,7 +63,7 @@ class StoredJoinLink(NamedTuple):
 
 
 def merge_join_links(backup: StoredJoinLink | None, later: StoredJoinLink | None) -> StoredJoinLink | None:
-    """For a restore, keep a link only if both boards have it. With another expiry, it was issued anew."""
+    """For a restore, keep a link only if both boards have it. With another expiry, it was reissued."""
     return later if backup and later and backup.expires_at == later.expires_at else None
 
 

@@ -196,7 +196,7 @@ class _Merger:
                 continue
             if settings.get_all(TOKEN, user):
                 # A new password would have ended this login. So the password is still the same, and the board
-                # has only hashed it anew with a stronger algorithm.
+                # has only rehashed it with a stronger algorithm.
                 settings.set(PASSWORD, user, "", verifier)
                 continue
             # An unclaimed account is locked already, and must stay unclaimed so that its import can invite it.
