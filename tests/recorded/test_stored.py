@@ -1,6 +1,11 @@
-"""The current version opens data stored by earlier versions, and users see the same content."""
+"""The current version opens data stored by earlier versions, and users see the same content.
+
+By default, this opens one recording for each migration step, and those of the last two formats.
+With ``ALL_RECORDINGS=yes``, as in a release's checks, it opens all of them.
+"""
 
 import json
+import os
 import tempfile
 from pathlib import Path
 
@@ -35,6 +40,14 @@ VERSIONS = (
     "format-26",
 )
 """``deec4b4c`` has format 8, with attachments."""
+
+BEFORE_EACH_STEP = ("2834dba", "deec4b4c", "format-10", "format-11", "format-19")
+"""The recordings that need a step of ``migrations.py`` or ``raise_format`` which the next one doesn't need.
+
+``test_offline_commands.py`` opens format 4.
+"""
+
+OPENED = VERSIONS if os.environ.get("ALL_RECORDINGS") == "yes" else (*BEFORE_EACH_STEP, *VERSIONS[-2:])
 
 
 def _protect_inboxes(recorded):
@@ -76,7 +89,8 @@ def _add_test(name, version, *dependencies):
         require(*dependencies)
         self.check(name, version)
 
-    setattr(StoredTests, f"test_{name}_of_{version.replace('-', '_')}_is_read_back_unchanged", test)
+    if version in OPENED:
+        setattr(StoredTests, f"test_{name}_of_{version.replace('-', '_')}_is_read_back_unchanged", test)
 
 
 for _version in VERSIONS:
