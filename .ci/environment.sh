@@ -8,8 +8,8 @@ export GOCACHE=$scratch/go-cache  # Go compiles its library once for all tests
 # Tests skip what needs a missing program, so the programs are installed first, where root may do that.
 can_install() { [ "$(id -u)" = 0 ] && command -v apt-get > /dev/null; }
 install_programs() { ! can_install || .ci/install-programs "$@"; }
-export GECKODRIVER_PREFIX=$scratch/geckodriver
-PATH=$PATH:$GECKODRIVER_PREFIX/bin
+export PROGRAMS_PREFIX=$scratch/programs
+PATH=$PATH:$PROGRAMS_PREFIX/bin
 begin programs install_programs $selected
 root=$PWD
 
@@ -63,8 +63,8 @@ if ! python3 -m sysconfig | grep -F -- --enable-optimizations > /dev/null && com
 fi
 
 # What this script can't provide. tests/support/optional.py has the names.
-unavailable="weed ipv6 mdwe other-user"
-command -v geckodriver > /dev/null || command -v micromamba > /dev/null || unavailable+=" geckodriver"
+unavailable="ipv6 mdwe other-user"
+command -v micromamba > /dev/null || unavailable+=" geckodriver weed"
 unshare --net --mount --pid --fork --mount-proc true 2> /dev/null || unavailable+=" namespaces"
 [ "$(git rev-parse --is-shallow-repository)" = false ] || unavailable+=" git-history"
 
