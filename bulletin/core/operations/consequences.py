@@ -18,7 +18,7 @@ _NAMES: Final = list_of(validation.name)
 
 @value
 class Consequences(Reply):
-    """What a change would do that can't be taken back. Clients ask before they make such a change.
+    """The irreversible effects of a change. Clients ask their user to confirm a change that has any.
 
     :param publishes: whether earlier posts would become public.
     :param deletes: whether existing posts would be deleted.

@@ -1,4 +1,4 @@
-"""What a restore needs to know about the board that it replaces, which is called the *later board*."""
+"""The state that a restore merges into the backup. It comes from the replaced board, the *later board*."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Self
