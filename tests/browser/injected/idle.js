@@ -5,11 +5,19 @@
   const real = { fetch, setTimeout, clearTimeout };
   const pending = new Set();
 
-  window.fetch = (...parameters) => {
-    const response = real.fetch.apply(window, parameters);
-    pending.add(response);
-    return response.finally(() => pending.delete(response));
+  const track = (promise) => {
+    pending.add(promise);
+    return promise.finally(() => pending.delete(promise));
   };
+
+  window.fetch = (...parameters) => track(real.fetch.apply(window, parameters));
+  // fetch() resolves with the headers. On a busy machine, the body can follow several frames later.
+  for (const name of ['json', 'text', 'blob', 'arrayBuffer']) {
+    const readBody = Response.prototype[name];
+    Response.prototype[name] = function readTrackedBody() {
+      return track(readBody.call(this));
+    };
+  }
   window.setTimeout = (job, delay = 0, ...parameters) => {
     const run = () => {
       pending.delete(id);
