@@ -26,6 +26,8 @@ WAIT_TIMEOUT_SECONDS = 60.0
 POLL_SECONDS = 0.1
 """Each poll costs the browser about 10 ms, which it then lacks for the work that the test waits for."""
 
+CONFIRM = "#question footer button:not(.plain)"
+
 INJECTED = Path(__file__).with_name("injected")
 IS_DISPLAYED = files("selenium.webdriver.remote").joinpath("isDisplayed.js").read_text()
 FIRST_DISPLAYED = """
@@ -269,9 +271,15 @@ class Person:
         self.find("#login-password").send_keys(password, Keys.ENTER)
         self.find("#conversation")
 
-    def confirm(self):
-        """Answer the open question with its main button."""
-        self.find("#question footer button:not(.plain)").click()
+    def confirm(self, waits=True):
+        """Answer the open question with its main button, and wait until it closes or shows a refusal.
+
+        The page may show the result while the question is still open and takes all input.
+        A test that holds the request back passes ``waits=False``.
+        """
+        self.find(CONFIRM).click()
+        if waits:
+            self.wait_until_gone(f"{CONFIRM}:disabled")
 
     def press(self, *keys):
         """Send keys to whatever has the focus."""

@@ -28,8 +28,6 @@ DROP_NAMED_FILE = """
     document.getElementById('conversation').dispatchEvent(drop);
 """
 
-CONFIRM = "#question footer button:last-child"
-
 
 def fill(person, selector, *keys):
     field = person.find(selector)

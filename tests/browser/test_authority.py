@@ -7,8 +7,8 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.select import Select
 
 from tests.browser.base import ScreenCase
-from tests.browser.driver import Person, WebRole
-from tests.browser.gestures import CONFIRM, fill
+from tests.browser.driver import CONFIRM, Person, WebRole
+from tests.browser.gestures import fill
 from tests.browser.page_contents import wait_for_text
 from tests.browser.started_board import StartedBoard
 
@@ -78,7 +78,7 @@ class AuthorityTests(ScreenCase):
         teacher.find("#remove-person").click()
         wait_for_text(teacher, "#removed-webhooks li", "alerts")
         self.check_screen(self.teacher, "removal")
-        teacher.find(CONFIRM).click()
+        teacher.confirm()
         teacher.find("#person .badge.danger")
         self.assertEqual(self.write("prof", "webhooks")["webhooks"], [])
         teacher.driver.refresh()
@@ -100,7 +100,7 @@ class AuthorityTests(ScreenCase):
         teacher.find("#people-list [data-key=eva] button").click()
         teacher.find("#rename").click()
         fill(teacher, "#question input", "Eva S.")
-        teacher.find(CONFIRM).click()
+        teacher.confirm()
         wait_for_text(teacher, "#person h3", "Eva S.")
 
         teacher.find("#tab-board").click()

@@ -180,7 +180,7 @@ class ClassesTests(SchoolCase):
         click(head, "#tab-classes", "#tick-all", "#archive-classes")
         place = head.run("return location.hash")
         head.run(HOLD_WRITES)
-        head.confirm()
+        head.confirm(waits=False)
         head.expect(lambda: head.run("return Boolean(window.release)")).to_be_true()
         self.check_screen(head, "running-batch")
         head.driver.back()

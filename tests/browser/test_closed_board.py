@@ -5,7 +5,7 @@ from urllib.error import HTTPError
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.driver import WebRole
-from tests.browser.gestures import CONFIRM, PASSWORD, click, fill, log_in
+from tests.browser.gestures import PASSWORD, click, fill, log_in
 from tests.browser.page_contents import wait_for_text
 from tests.browser.school_case import SchoolCase
 
@@ -105,7 +105,7 @@ class RemovalTests(ClosedBoardCase):
         wait_for_text(head, "#replaced-invitations", "7A")
         head.expect_text("#question").to_match("(?s)deployer.*salaries")
         self.check_screen(head, "remove-from-board")
-        click(head, CONFIRM)
+        head.confirm()
         head.find("#new-invitations .share")
         self.check_screen(head, "new-invitations")
         links = head.run(
@@ -127,7 +127,7 @@ class RemovalTests(ClosedBoardCase):
         click(head, "#tab-classes", "#class-rows button", "#space-members select [value=membro]")
         wait_for_text(head, "#removed-webhooks", "notas")
         self.check_screen(head, "demote")
-        click(head, CONFIRM)
+        head.confirm()
         head.wait_until_gone("#removed-webhooks")
         self.assertEqual(self.webhooks(), [])
 
@@ -141,7 +141,8 @@ class RemovalTests(ClosedBoardCase):
         click(head, "#settings-move", "#move-space [value='7B']")
         wait_for_text(head, "#removed-webhooks", "sensor")
         self.check_screen(head, "move-with-webhooks")
-        click(head, "#keep-webhooks", CONFIRM)
+        click(head, "#keep-webhooks")
+        head.confirm()
         head.wait_until_gone("#removed-webhooks")
         self.assertEqual(sorted(self.webhooks()), ["notas", "sensor"])
 
@@ -151,7 +152,8 @@ class RemovalTests(ClosedBoardCase):
         click(head, "#tab-classes", "#class-rows button", "#space-members .icon.danger")
         wait_for_text(head, "#removed-webhooks", "notas")
         self.check_screen(head, "remove-from-class")
-        click(head, "#keep-webhooks", CONFIRM)
+        click(head, "#keep-webhooks")
+        head.confirm()
         head.find("#space .share")
         self.assertEqual(self.webhooks(), ["notas"])
         self.assertTrue(self.link_ids(space="7A").isdisjoint(before))

@@ -1,7 +1,6 @@
 """An administrator restricts private messages, while a pupil's page is open."""
 
 from tests.browser.base import BrowserCase
-from tests.browser.gestures import CONFIRM
 from tests.equipment.torture.forked import run
 
 PASSWORD = "segredos"
@@ -32,7 +31,7 @@ class ContactRuleTests(BrowserCase):
             teacher.find(selector).click()
         teacher.find(".withoutTeacher [value=clube]").click()
         self.check_screen(teacher, "contact-preview")
-        teacher.find(CONFIRM).click()
+        teacher.confirm()
         teacher.wait_until_gone("#contact-preview")
         club = write("settings", **prof, channel="clube")["settings"]
         self.assertEqual((club["papel"]["prof"], club["aprovado"]), ("dono", False))
@@ -40,8 +39,8 @@ class ContactRuleTests(BrowserCase):
         teacher.find("#admin header button").click()
         teacher.find("#approve")
         self.check_screen(teacher, "contact-approve")
-        for selector in "#approve", CONFIRM:
-            teacher.find(selector).click()
+        teacher.find("#approve").click()
+        teacher.confirm()
         teacher.wait_until_gone("#contact-notice")
 
         pupil.find(".only-reads #contact-notice")

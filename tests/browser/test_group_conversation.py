@@ -7,7 +7,7 @@ from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import ScreenCase
 from tests.browser.driver import Person, WebRole
-from tests.browser.gestures import CONFIRM, fill
+from tests.browser.gestures import fill
 from tests.browser.page_contents import wait_for_text
 from tests.browser.started_board import StartedBoard
 
@@ -170,7 +170,7 @@ class IncidentTests(ScreenCase):
         phone.expect(lambda: texts(phone, "#group li bdi")).to_equal(sorted(DISPLAY_NAMES.values()))
         self.check_screen(phone, "members")
         phone.find("#group-leave").click()
-        phone.find(CONFIRM).click()
+        phone.confirm()
         phone.find("#home")
         phone.wait_until(lambda: not phone.find_all("#people .group"), "the group is gone")
         ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio and you"], "one member less")
@@ -179,7 +179,7 @@ class IncidentTests(ScreenCase):
         wait_for_text(phone, "#left-posts li", "Rotating the logs now")
         self.check_screen(phone, "left behind")
         phone.find("#left-posts li button").click()
-        phone.find(CONFIRM).click()
+        phone.confirm()
         phone.wait_until_gone("#left-posts li")
         self.assertNotIn("Rotating", str(self.write("ana", "history", channel=self.group)))
         phone.driver.refresh()

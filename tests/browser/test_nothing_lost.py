@@ -5,7 +5,8 @@ from urllib.request import Request, urlopen
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.class_case import PHONE, ClassCase
-from tests.browser.gestures import CONFIRM, click, fill
+from tests.browser.driver import CONFIRM
+from tests.browser.gestures import click, fill
 
 LOSE_NEXT_REPLY = """
     const [send, operation] = [fetch, arguments[0]];

@@ -115,7 +115,7 @@ class RefreshTests(BrowserCase):
         ana.find("#settings-private").click()
         ana.run(HOLD_WRITES)
         ana.find("#settings-form footer button").click()
-        ana.confirm()
+        ana.confirm(waits=False)
         ana.run("location.hash = 'grades'")  # as a notification does; Back would only close the dialog
         self.wait_for_texts("#title", ["#grades"])
         ana.run("releaseWrites()")

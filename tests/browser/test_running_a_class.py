@@ -8,7 +8,7 @@ from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import ScreenCase
 from tests.browser.driver import Person
-from tests.browser.gestures import CONFIRM, fill
+from tests.browser.gestures import fill
 from tests.browser.page_contents import wait_for_text
 from tests.browser.started_board import StartedBoard
 from tests.support.optional import ZBARIMG
@@ -182,10 +182,10 @@ class ClassTests(ScreenCase):
         teacher.find(f"#people [data-key='@{PUPIL}'] a").click()
         self.manage(PUPIL)
         teacher.find("#appoint").click()
-        teacher.find(CONFIRM).click()
+        teacher.confirm()
         pupil.find("#invite-shortcut")
         teacher.find("#remove-person").click()
-        teacher.find(CONFIRM).click()
+        teacher.confirm()
         teacher.find("#person .badge.danger")
         self.log_in(PUPIL, "easy to remember")  # the pupil's page has logged out by itself
         pupil.wait_until(lambda: pupil.find("#login-problem").text, "told of the removal")
@@ -222,7 +222,7 @@ class ClassTests(ScreenCase):
         bia.find("#privacy button").click()
         for field in bia.find_all("#question input[type=password]"):
             field.send_keys("only mine")
-        bia.find(CONFIRM).click()
+        bia.confirm()
         bia.wait_until_gone("#privacy")
         teacher.wait_until_gone("#privacy")
 
