@@ -21,7 +21,7 @@ class FaultTests(BrowserCase):
         ana.find("#text")
         bia.log_in("/#geral")
         expected = []
-        for role in (self.board.leader(), self.board.broker, self.page.role):
+        for role in (self.board.wait_for_leader(), self.board.broker, self.page.role):
             role.kill()
             for person in (ana, bia):
                 texts = [f"{person.name}, {role.name}, {number}" for number in (1, 2)]

@@ -36,7 +36,7 @@ class ClusterTests(BrowserCase):
             self.assertLessEqual(ana.run("return document.documentElement.scrollWidth"), width)
 
     def check_leader_failure_and_recovery(self, ana):
-        first = self.board.leader()
+        first = self.board.wait_for_leader()
         others = {server.name for server in self.board.servers} - {first.name}
         self.await_servers(ana, {first.name: "leader"} | dict.fromkeys(others, "follower"))
         first.kill()

@@ -126,7 +126,7 @@ class SsoTests(SsoCase):
         person.find("#sso-login").click()
         person.find("[name=login]")  # After a form, the redirect back lacks SameSite=Strict cookies.
         self.page.switch_to(self.webs[1])
-        self.board.leader().kill()
+        self.board.wait_for_leader().kill()
         self.at_provider(person, login)
         person.find("#sso-first")
         self.page.switch_to(self.webs[0])

@@ -18,7 +18,7 @@ class ChangingServersTests(SynchronousTestCase):
         self.addCleanup(operator.close)
         writers = operator.begin(rate=50.0)
         self.addCleanup(writers.end)
-        leader = operator.board.leader()
+        leader = operator.board.wait_for_leader()
         assert leader is not None
         new = operator.replace(leader)
         operator.run(new, "remove", new.name)

@@ -74,7 +74,7 @@ class FileTests(SynchronousTestCase):
                 board, "guardar arquivo", user="ana", arquivo=FILE, tamanho=size, parte=number, dados=piece
             )
             if number == PIECES // 2:
-                killed = board.leader()
+                killed = board.wait_for_leader()
                 killed.kill()
         files = [{"id": FILE, "nome": "foto.jpg"}]
         self.call(board, "publicar mensagem", user="ana", canal="geral", message="foto", arquivos=files)

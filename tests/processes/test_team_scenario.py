@@ -162,7 +162,7 @@ class TeamScenarioTests(SynchronousTestCase):
         self.assert_ok(spam.post("projeto", "E aqui?"))
 
         # The leader dies without visible effect, and the moderator deletes the spam.
-        self.board.leader().kill()
+        self.board.wait_for_leader().kill()
         for seq in range(len(greetings) + 1, len(greetings) + 4):
             self.assert_refused("sem_permissao", people["nina"].delete("geral", seq))
             self.assert_ok(bia.delete("geral", seq))

@@ -12,7 +12,7 @@ class WaitTimeoutError(AssertionError):
 
 
 def until[Value](
-    condition: Callable[[], Value],
+    condition: Callable[[], Value | None],
     what: Callable[[], str] | str,
     timeout: float = 60.0,
     *,
