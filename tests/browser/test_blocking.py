@@ -57,7 +57,14 @@ class BlockingTests(BrowserCase):
         ana.set_viewport(390, 760)
         self.check_screen(ana, "folded")
         ana.set_viewport(1200, 760)
-        click("#me", "[aria-controls=menu-preferences]", "#open-blocked", "#unblock-0", close)
+        # As in Safari, this click doesn't move the focus. The menu must stay open when the field disappears.
+        field = ana.find("#text")
+        ana.run(
+            "arguments[0].focus(); arguments[1].click(); arguments[0].hidden = true", field, ana.find("#me")
+        )
+        ana.wait_until_idle()
+        ana.run("document.querySelector('#text').hidden = false")
+        click("[aria-controls=menu-preferences]", "#open-blocked", "#unblock-0", close)
         ana.wait_for_posts(["ofensa", "pare", "outra"])
 
         write("set", **logins["ana"], setting="bloqueado", which="bia", value=True)

@@ -82,7 +82,12 @@ function closeIfOutside({ target }) {
 }
 
 export function startMenu() {
-  toggle.onclick = () => setOpen(Boolean(panel.hidden));
+  toggle.onclick = () => {
+    // If the focus stayed elsewhere, its next move would close the menu. Safari doesn't focus a clicked
+    // button, and a conversation that opens in the middle of the click takes the focus.
+    toggle.focus();
+    setOpen(Boolean(panel.hidden));
+  };
   for (const button of submenuButtons) {
     button.dataset.keepOpen = '';
     button.onclick = () => showSubmenu(panel.matches('.in-submenu') ? null : button);
