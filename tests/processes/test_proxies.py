@@ -27,6 +27,10 @@ from tests.support.proxies import (
     when,
 )
 
+PATIENT = {"timeout": 30}
+"""For the checks that expect a reply or a refusal. Recognizing a firewall takes up to three attempts, which
+fill most of the default timeout even on an idle machine."""
+
 
 class ProxyTests(SynchronousTestCase):
     """The checks of a test run side by side, each with its own proxy, since they mostly wait."""
@@ -48,11 +52,11 @@ class ProxyTests(SynchronousTestCase):
         with ThreadPoolExecutor() as thread:  # the loop must not replace that of other tests
             thread.submit(asyncio.run, gather()).result()
 
-    def prepare(self, channel):
+    def prepare(self, channel, **options):
         self.web.write("channel", token=self.token, channel=channel)
         proxy = Proxy(self.web.address)
         self.addCleanup(proxy.stop)
-        return proxy, connect(proxy.address, token=self.token)
+        return proxy, connect(proxy.address, token=self.token, **options)
 
     def texts(self, channel):
         return [post["message"] for post in self.web.write("history", channel=channel)["messages"]]
@@ -62,7 +66,7 @@ class ProxyTests(SynchronousTestCase):
 
     async def check(self, case):
         channel, texts = case.name, [SUSPECT, "harmless"]
-        proxy, connection = self.prepare(channel)
+        proxy, connection = self.prepare(channel, **({} if case.outcome is Outcome.HELD else PATIENT))
         async with connection as board, aclosing(board.follow(channel, since=0)) as posts:
             await board.publish(channel, "first")
             proxy.use(case.behave)
@@ -118,7 +122,7 @@ class ProxyTests(SynchronousTestCase):
             self.assertNotIn(secret.encode(), b"".join(proxy.requests))
 
     async def check_failure(self, channel, behave, error, cause="."):
-        proxy, connection = self.prepare(channel)
+        proxy, connection = self.prepare(channel, **({} if error is NoAnswer else PATIENT))
         async with connection as board:
             proxy.use(behave)
             with self.assertRaisesRegex(error, cause, msg=channel):
