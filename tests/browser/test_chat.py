@@ -8,6 +8,7 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.base import BrowserCase
 from tests.equipment.torture.cluster import parse_metrics
 from tests.equipment.torture.forked import run
+from tests.equipment.torture.waiting import until
 from tests.support.board_size import on_three_servers
 from tests.support.optional import AXE_CORE
 
@@ -21,7 +22,7 @@ class FaultTests(BrowserCase):
         ana.find("#text")
         bia.log_in("/#geral")
         expected = []
-        for role in (self.board.wait_for_leader(), self.board.broker, self.page.role):
+        for role in (until(self.board.leader, "a leader"), self.board.broker, self.page.role):
             role.kill()
             for person in (ana, bia):
                 texts = [f"{person.name}, {role.name}, {number}" for number in (1, 2)]

@@ -1,6 +1,7 @@
 """Tests of the page that shows the cluster's status."""
 
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.waiting import until
 from tests.support.board_size import on_three_servers
 
 
@@ -36,7 +37,7 @@ class ClusterTests(BrowserCase):
             self.assertLessEqual(ana.run("return document.documentElement.scrollWidth"), width)
 
     def check_leader_failure_and_recovery(self, ana):
-        first = self.board.wait_for_leader()
+        first = until(self.board.leader, "a leader")
         others = {server.name for server in self.board.servers} - {first.name}
         self.await_servers(ana, {first.name: "leader"} | dict.fromkeys(others, "follower"))
         first.kill()

@@ -17,6 +17,7 @@ from tests.browser.other_browsers import FirefoxPerson
 from tests.browser.relay import Relay
 from tests.browser.started_board import BULLETIN, ROOT
 from tests.equipment.torture.cluster import ProcessCluster, RoleProcess
+from tests.equipment.torture.waiting import until
 from tests.support.optional import FIREFOX, GECKODRIVER, NODE, OIDC_PROVIDER, require
 
 SECRET = "s3cret with +/%:"
@@ -126,7 +127,7 @@ class SsoTests(SsoCase):
         person.find("#sso-login").click()
         person.find("[name=login]")  # After a form, the redirect back lacks SameSite=Strict cookies.
         self.page.switch_to(self.webs[1])
-        self.board.wait_for_leader().kill()
+        until(self.board.leader, "a leader").kill()
         self.at_provider(person, login)
         person.find("#sso-first")
         self.page.switch_to(self.webs[0])

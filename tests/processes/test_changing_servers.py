@@ -5,6 +5,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from tests.equipment.torture.waiting import until
 from tests.processes.changes import Operator
 
 
@@ -18,7 +19,7 @@ class ChangingServersTests(SynchronousTestCase):
         self.addCleanup(operator.close)
         writers = operator.begin(rate=50.0)
         self.addCleanup(writers.end)
-        leader = operator.board.wait_for_leader()
+        leader = until(operator.board.leader, "a leader")
         assert leader is not None
         new = operator.replace(leader)
         operator.run(new, "remove", new.name)

@@ -12,6 +12,7 @@ from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
 from tests.equipment.torture.forked import run
 from tests.equipment.torture.raw_client import RawClient
+from tests.equipment.torture.waiting import until
 from tests.processes.changes import TIMEOUT_SECONDS, Operator
 
 PIECES = 24
@@ -74,7 +75,7 @@ class FileTests(SynchronousTestCase):
                 board, "guardar arquivo", user="ana", arquivo=FILE, tamanho=size, parte=number, dados=piece
             )
             if number == PIECES // 2:
-                killed = board.wait_for_leader()
+                killed = until(board.leader, "a leader")
                 killed.kill()
         files = [{"id": FILE, "nome": "foto.jpg"}]
         self.call(board, "publicar mensagem", user="ana", canal="geral", message="foto", arquivos=files)

@@ -57,7 +57,7 @@ class PushTests(SynchronousTestCase):
 
         self.send_and_wait("um", limited, failing)
         self.assertGreaterEqual(limited.attempts[1] - limited.attempts[0], 3)
-        leader = self.board.wait_for_leader()
+        leader = until(self.board.leader, "a leader")
         until(lambda: 'bulletin_push_total{result="accepted"} 2' in leader.get("/metrics")[1], "the metric")
         doctor = run("bulletin-admin", "--data", self.board.folder, "--json", "doctor")
         findings = [json.loads(line) for line in doctor.stdout.splitlines()]

@@ -121,7 +121,7 @@ class RollingUpgradeTests(SynchronousTestCase):
         until(lambda: two.name not in workload.administer("servers"), "one server", TIMEOUT_SECONDS)
         two.start()
         two.wait_ready()
-        self.assertIs(board.wait_for_leader(), one)
+        self.assertIs(until(board.leader, "a leader"), one)
         workload.expire_post()
         workload.set(ADMINISTRATOR, "pagina", "https://board.invalid")
         workload.administer("mail", "on", "--times", "07:00", "--zone", "UTC")

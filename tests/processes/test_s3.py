@@ -169,7 +169,7 @@ class S3Tests(SynchronousTestCase):
             "publicar mensagem", {"user": "ana", "canal": "geral", "message": "oi"}, TIMEOUT_SECONDS
         )
         self.assertEqual(reply["status"], "sucesso")
-        leader = board.wait_for_leader()
+        leader = until(board.leader, "a leader")
         self.assertEqual(leader.stop(), 0)
         leader.start()
         leader.wait_ready()

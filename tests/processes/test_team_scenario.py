@@ -12,6 +12,7 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.equipment.torture.cluster import ProcessCluster
+from tests.equipment.torture.waiting import until
 from tests.interop.plain_client import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
 from tests.processes.first_release import RELEASED, check_out
 
@@ -162,7 +163,7 @@ class TeamScenarioTests(SynchronousTestCase):
         self.assert_ok(spam.post("projeto", "E aqui?"))
 
         # The leader dies without visible effect, and the moderator deletes the spam.
-        self.board.wait_for_leader().kill()
+        until(self.board.leader, "a leader").kill()
         for seq in range(len(greetings) + 1, len(greetings) + 4):
             self.assert_refused("sem_permissao", people["nina"].delete("geral", seq))
             self.assert_ok(bia.delete("geral", seq))

@@ -14,7 +14,6 @@ from typing import Final, Protocol
 
 from bulletin.transport.endpoints import is_loopback_host
 from tests.equipment.torture.forked import Forked
-from tests.equipment.torture.waiting import until
 
 # prctl(PR_SET_PDEATHSIG, SIGTERM) makes the child exit with this process, even if this one is killed.
 _RUN: Final = "import ctypes; ctypes.CDLL(None).prctl(1, 15); from twisted.scripts.twistd import run; run()"
@@ -346,10 +345,6 @@ class ProcessCluster:
             if 'bulletin_log_role{role="leader"} 1.0' in server.get("/metrics")[1]:
                 return server
         return None
-
-    def wait_for_leader(self) -> RoleProcess:
-        """Return the leader. On a busy machine, there may be an election, or its metrics may time out."""
-        return until(self.leader, "a leader")
 
     def stop(self) -> dict[str, int]:
         """Send SIGTERM to all roles, then stop etcd if it is used. Return the roles' exit statuses.

@@ -12,7 +12,7 @@ class WaitTimeoutError(AssertionError):
 
 
 def until[Value](
-    condition: Callable[[], Value | None],
+    condition: Callable[[], Value],
     what: Callable[[], str] | str,
     timeout: float = 60.0,
     *,
