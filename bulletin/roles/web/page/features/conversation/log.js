@@ -6,15 +6,14 @@ import { arrange, element, icon, patch } from '../../basics/dom.js';
 import { dateFormatter, language, wanted } from '../../basics/locale.js';
 import { onThisPage, withFullLink } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
-import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
 import { direction, lineDirection } from '../../model/formatting/direction.js';
-import { formulaAround } from '../../model/formatting/formulas.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
+import { shortened } from '../../model/formatting/shortening.js';
 import { displayName, hasName } from '../../model/names/directory.js';
 import { hueOf } from '../../model/names/hues.js';
 import { isByGuest } from '../../model/names/guests.js';
@@ -43,8 +42,6 @@ import { labelChip } from './reaction-names.js';
 import { draftMark, showThreadLine } from './thread-line.js';
 import { showUploadState } from './upload-state.js';
 
-const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
-const LONG = 3000; // characters after which a text is folded
 const AT_END = 40; // pixels that may be left below a reader who is at the end
 const FIRST_LINE = 40; // pixels from the top of a post's text to below its first line
 const EXCERPT = 150; // characters of a post above its answer
@@ -472,16 +469,6 @@ function formatted(text, context, isUnfolded) {
     };
   }
   return result;
-}
-
-/** The first blocks of a long text. */
-function shortened(all) {
-  let left = LONG;
-  const end = all.slice(0, BLOCKS_MAX).findIndex(({ text }) => (left -= text.length) < 0);
-  if (end < 0) return all.length > BLOCKS_MAX ? all.slice(0, BLOCKS_MAX) : all;
-  const last = all[end];
-  const text = beginning(last.text, left + last.text.length).replace(/\s\S{0,200}$/, ''); // half an address would be another one
-  return [...all.slice(0, end), { ...last, text: text.slice(0, formulaAround(last.text, text.length)[0]), whole: last.text }];
 }
 
 function shown(all, context, parts = partsFor(context.me, context.people, context.withAll, context.named)) {
