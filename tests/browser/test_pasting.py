@@ -48,6 +48,11 @@ CONVERSIONS = (
     (f"{AREA} = 3", "m2 = -3", ["m2 = -3", "m² = 3"]),
     (f"<ul><li>3 {AREA}</ul>", "-3 m2", ["-3 m2", "- 3 m²"]),
     (f'Área <img alt="🙂"> {AREA}', "ÁREA m2", "Área 🙂 m²"),
+    *(
+        (f'<img alt="{emoji}"> <a href="{URL}">log</a>', f"{emoji} log", f"{emoji} [log]({URL})")
+        for emoji in (":x:", ":+1::skin-tone-2:", ":coração:", "\u2139\ufe0f")
+    ),
+    (f'<img alt="Ana: avatar"> {AREA}', "m2", "m²"),
     (f"<p><span style='mso-list:Ignore'>o </span>{AREA}", "◦\tm2", "o m²"),
     (f"<ol><li>um<li>{AREA}</ol>", "    1. um\n    2. m2", "1. um\n2. m²"),
     (f'<b>{AREA}</b> <a href="{URL}">b</a>', f"**m2** b <{URL}>", f"m² [b]({URL})"),

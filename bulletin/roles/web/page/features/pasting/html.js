@@ -29,6 +29,8 @@ const FORMULA_FONT = /^"?(?:katex_|mathjax_|mjx)/;
 const MONOSPACE = /mono\b|monospace|courier|consol|menlo|monaco| code\b/;
 /** The labels of the links that sites add to their headings. */
 const PERMALINK = /^[¶#§\u200b]$/;
+/** The description of a picture that is an emoji: its characters, or short codes such as `:+1::skin-tone-2:`. */
+const EMOJI = /^(?:[\P{L}\p{Emoji}]+|(?::[^\s:]+:)+)$/u;
 /** Word processors raise these endings by themselves. */
 const ORDINAL = /1st|2nd|3rd|\dth/;
 
@@ -149,7 +151,7 @@ class Converter {
   /** @type {(node: Element, outer: Inherited) => string} */
   #element(node, outer) {
     if (node.matches('br')) return '\n';
-    if (node.matches('img')) return node.getAttribute('alt')?.match(/^\P{L}+$/u)?.[0] ?? ''; // an emoji
+    if (node.matches('img')) return node.getAttribute('alt')?.match(EMOJI)?.[0] ?? '';
     const inner = inherit(node, outer);
     const hasMarkup = this.hasMarkup && !outer.isCode;
     if (hasMarkup && node instanceof HTMLTableElement && isGrid(node)) return this.#table(node, inner);
