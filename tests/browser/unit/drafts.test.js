@@ -356,3 +356,42 @@ test('a hidden tab gets its text back when it opens the place, and a new reply h
   drafts.replyTo(THREAD, post(11));
   assert.equal(drafts.get(THREAD).audience, 'named');
 });
+
+/** Closes a tab in which the user was answering a post, and returns the browser and that tab's storage. */
+function leaveReply(place, answered) {
+  const browser = new Browser();
+  const { drafts, session } = browser.openTab();
+  drafts.replyTo(place, answered);
+  drafts.update(place, { text: 'yes' });
+  drafts.leave({ keepsWaiting: false });
+  return { browser, session };
+}
+
+test('a reply outlasts its tab, but the answered text does not', () => {
+  for (const [place, answered, expected] of [
+    ['#A', post(11), ['@Zé Sá Jr yes', 11]],
+    [THREAD, post(11, { responde: 10, thread: 10, anonymous: true }), ['yes', 11]],
+    ['@Eva', { ...message(1), clock: 7 }, ['yes', 7]],
+  ]) {
+    const { browser } = leaveReply(place, { ...answered, message: 'secret', arquivos: [{ nome: 'secret' }] });
+    assert.doesNotMatch(browser.local.keys('').map(browser.local.get).join(), /secret/);
+    const { drafts } = browser.openTab();
+    drafts.open(place);
+    drafts.send(place);
+    assert.deepEqual(browser.sent.map(({ entry }) => [entry.text, entry.reply]), [expected]);
+  }
+});
+
+test('a reloaded tab still shows the answered text', () => {
+  const { browser, session } = leaveReply('#A', post(11));
+  const { drafts } = browser.openTab(session);
+  drafts.open('#A');
+  assert.deepEqual([drafts.get('#A').text, drafts.get('#A').answered.message], ['yes', 'text']);
+});
+
+test("a closed tab's reply ends when the board is replaced", () => {
+  const { drafts } = leaveReply('#A', post(11)).browser.openTab();
+  drafts.forgetPosts();
+  drafts.open('#A');
+  assert.deepEqual([drafts.get('#A').text, drafts.get('#A').answered], ['yes', undefined]);
+});

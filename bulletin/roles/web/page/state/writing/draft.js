@@ -44,6 +44,13 @@ export const narrowest = (...audiences) =>
   AUDIENCES.filter((each) => audiences.includes(each)).at(-1) ?? 'named';
 
 /**
+ * Returns a post without its content. That is enough to reply to it, and to load it again.
+ * @param {Post} post
+ */
+export const referenceTo = ({ type, channel, seq, clock, responde, thread, user, src, dst, anonymous, bot }) =>
+  /** @type {Post} */ ({ type, channel, seq, clock, responde, thread, user, src, dst, anonymous, bot, message: '' });
+
+/**
  * Joins two drafts of one place. No text or attachment is lost, and none gets a wider audience.
  * @param {Draft} earlier
  * @param {Draft} later

@@ -9,7 +9,9 @@ import { placeKey } from '../../model/places.js';
 import { splitTitle } from '../../model/questions.js';
 import { DraftFile } from './draft-file.js';
 import { DraftStorage } from './draft-storage.js';
-import { BLANK, hasContent, hasText, isQuestion, isSame, merge, narrowest, toEntry } from './draft.js';
+import {
+  BLANK, hasContent, hasText, isQuestion, isSame, merge, narrowest, referenceTo, toEntry,
+} from './draft.js';
 
 /**
  * @typedef {import('./draft.js').Draft} Draft
@@ -123,6 +125,9 @@ export class Drafts {
   /** Ends all replies, because the numbers of their posts are no longer valid. */
   forgetPosts() {
     for (const place of this.own.places()) this.replyTo(place, undefined);
+    for (const place of this.shared.places()) {
+      this.shared.write(place, { ...this.shared.read(place), answered: undefined });
+    }
   }
 
   // Attachments
@@ -225,12 +230,14 @@ export class Drafts {
     const left = this.shared.read(place);
     this.shared.write(place, BLANK);
     this.#left.delete(place);
-    this.prepend(place, left);
+    // After a reload, this tab still has the answered post's content.
+    const hasAnswered = left.answered?.clock === this.get(place).answered?.clock;
+    this.prepend(place, hasAnswered ? { ...left, answered: undefined } : left);
   }
 
   /**
-   * Moves the texts to where they outlast this tab. The post that a draft replies to stays in the tab, since
-   * nothing would remove its copy after a deletion.
+   * Moves the texts to where they outlast this tab. The content of the post that a draft replies to stays in
+   * the tab, since nothing would remove its copy after a deletion.
    * @param {{keepsWaiting: boolean}} options Whether the page still runs, and can send the drafts that wait.
    */
   leave({ keepsWaiting }) {
@@ -240,8 +247,9 @@ export class Drafts {
       const goesOutUnattended = keepsWaiting && this.isWaiting(place) && !needsUser;
       if (!hasText(draft) || goesOutUnattended) continue;
       const { title, text, audience, outcome } = draft;
+      const answered = draft.answered && referenceTo(draft.answered);
       const before = this.shared.read(place);
-      if (this.shared.write(place, merge(before, { ...BLANK, title, text, audience, outcome }))) {
+      if (this.shared.write(place, merge(before, { ...BLANK, title, text, audience, outcome, answered }))) {
         this.#left.add(place);
         this.#waiting.delete(place); // else the update would count as the user's change
         this.update(place, { title: '', text: '' });
