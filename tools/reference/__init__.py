@@ -2,7 +2,15 @@
 
 from pathlib import Path
 
-from tools.reference import code_tour, command_line, errors, operations, python_api, slash_commands
+from tools.reference import (
+    code_tour,
+    command_line,
+    disposable_settings,
+    errors,
+    operations,
+    python_api,
+    slash_commands,
+)
 
 DIRECTORY = Path(__file__).parents[2] / "docs"
 COMMAND = "python -m tools.generate pages"
@@ -11,6 +19,7 @@ PAGES = {
     "reference/slash-commands.md": slash_commands,
     "reference/errors.md": errors,
     "reference/operations.md": operations,
+    "reference/disposable-settings.md": disposable_settings,
     "reference/python.md": python_api,
     "teaching/code-tour.md": code_tour,
 }

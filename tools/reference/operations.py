@@ -1,6 +1,6 @@
 """The reference of the protocol's operations."""
 
-from bulletin.core.operations.english import FIELDS, SETTINGS, VALUES, english_name
+from bulletin.core.operations.english import FIELDS, SETTINGS, VALUES
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.wire.fields import fields_of
 from bulletin.roles.web.openapi import public_operations, summary_of
@@ -60,7 +60,7 @@ def render():
     http = (
         row(
             each,
-            lambda field: [english_name(field)],
+            lambda field: [field.english],
             f"`{'GET' if each.safe else 'POST'} /api/{each.names[1]}`",
             summary_of(each),
         )

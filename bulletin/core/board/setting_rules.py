@@ -182,6 +182,7 @@ class Values[T]:
     :param decode: converts the stored form, if that differs from the value.
     :param reason: why a value is not accepted.
     :param words: all accepted values, if they are a few words.
+    :param english: the English form of each word that clients or the audit log get as a value.
     """
 
     accepts: Callable[[Any], bool]
@@ -192,6 +193,7 @@ class Values[T]:
     decode: Callable[[Any], T] | None = None
     reason: Reason = Reason.UNKNOWN_VALUE
     words: tuple[str, ...] = ()
+    english: Mapping[str, str] = attrs.field(factory=dict, eq=False)
 
     def check(self, value: object, field: str) -> object:
         """Validate a request's value, and return it.
@@ -209,8 +211,11 @@ def count(default: int | None = None, *, minimum: int = 1, maximum: int = CLOCK_
     return Values(lambda value: type(value) is int and minimum <= value <= maximum, default)
 
 
-def one_of(*words: str, default: str | None = None) -> Values[str]:
-    return Values(lambda value: type(value) is str and value in words, default, words=words)
+def one_of(words: Mapping[str, str], default: str | None = None) -> Values[str]:
+    """Accept a few words. Each is given with its English form."""
+    return Values(
+        lambda value: type(value) is str and value in words, default, words=(*words,), english=words
+    )
 
 
 def line(bytes_max: int, subject: Subject | None = None) -> Values[str]:
@@ -269,10 +274,14 @@ def internal[T](_type: type[T]) -> Values[T]:
     return Values(_accept_nothing)
 
 
-def record[Record: NamedTuple](type_: type[Record]) -> Values[Record]:
-    """Like `internal`, for a named tuple."""
+def record[Record: NamedTuple](
+    type_: type[Record], audited: Mapping[str, str] | None = None
+) -> Values[Record]:
+    """Like `internal`, for a named tuple. ``audited`` has the words that its handler audits, with their English."""
     build: Callable[..., Record] = type_
-    return Values(_accept_nothing, fields=type_._fields, decode=lambda stored: build(*stored))
+    return Values(
+        _accept_nothing, fields=type_._fields, decode=lambda stored: build(*stored), english=audited or {}
+    )
 
 
 def records[Record: NamedTuple](type_: type[Record]) -> Values[list[Record]]:
@@ -289,6 +298,9 @@ class SettingRule:
     :param merge: what a restore stores if the backup's value differs from that of the board which it replaces.
     :param first_level: the lowest level of a board that may store it (:mod:`bulletin.core.levels`).
     :param personal: every place that names a user, or None to derive them; see `personal_data`.
+    :param disposable: what is lost if a recovery drops a damaged value, for the operator's manual.
+        Without it, no value can be dropped. Give it only if the loss lets nobody read or do more, and no other
+        row depends on the value. ``restricts=False`` is not enough: dropping ``BARRED`` opens access.
     """
 
     scope: Scope
@@ -302,6 +314,7 @@ class SettingRule:
     merge: Merge | MergeFunction[Any]
     first_level: int = SERVED_LEVEL
     personal: Sequence[Personal] | None = None
+    disposable: str = ""
 
     def __attrs_post_init__(self) -> None:
         has_post = self.scope is Scope.POST or self.key in (Key.SEQ, Key.POST)
@@ -327,6 +340,7 @@ class SettingRule:
                 self.merge in (Merge.BACKUP, Merge.BY_STEP),
                 "can't be merged by its key, which may mean another post or file after a restore",
             ),
+            (self.disposable, not self.restricts, "restricts access, so it can't be disposable"),
             (is_opaque, self.personal is not None, "may hold names or secrets, so it needs `personal`"),
             (self.of_user, Place.SUBJECT in places, "lacks a `Personal` for its subject"),
             (self.key is Key.USER, Place.KEY in places, "lacks a `Personal` for its key"),

@@ -83,18 +83,32 @@ from bulletin.core.limits import (
 AUDIT_ENTRY_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
 """The names under which the ``ajustes`` operation returns the fields of an `AuditEntry`."""
 
-DELETED: Final = "apagar"
-EDITED: Final = "editar"
-RECENT_DELETED: Final = "apagar_recentes"
-ALL_RECENT_DELETED: Final = "apagar_tudo_recente"
-ASKER_REVEALED: Final = "revelar"
-EXPORTED: Final = "exportar"
-SPACE_CREATED: Final = "criar_espaco"
-SPACE_RESET: Final = "espaco_redefinido"
-ROSTER_CHANGED: Final = "papeis"
-SET_UP: Final = "configurar"
-INVITATION_ACCEPTED: Final = "aceitar_convite"
-PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
+ENGLISH_NAMES: Final[dict[str, str]] = {}
+"""The English name of each setting that has one, and of each other action in the audit log."""
+
+
+def _register_names(names: str) -> str:
+    """Take a wire name and, after a space, an optional English name. Return the first."""
+    name, _, english = names.partition(" ")
+    if english:
+        ENGLISH_NAMES[name] = english
+    return name
+
+
+# The audit log's actions, apart from changes of settings.
+GRANTS_REVOKED: Final = _register_names("revogar_acessos revoke_grants")
+DELETED: Final = _register_names("apagar delete")
+EDITED: Final = _register_names("editar edit")
+RECENT_DELETED: Final = _register_names("apagar_recentes delete_recent")
+ALL_RECENT_DELETED: Final = _register_names("apagar_tudo_recente delete_all_recent")
+ASKER_REVEALED: Final = _register_names("revelar reveal_asker")
+EXPORTED: Final = _register_names("exportar export")
+SPACE_CREATED: Final = _register_names("criar_espaco create_space")
+SPACE_RESET: Final = _register_names("espaco_redefinido reset_space")
+ROSTER_CHANGED: Final = _register_names("papeis set_roles")
+SET_UP: Final = _register_names("configurar setup")
+INVITATION_ACCEPTED: Final = _register_names("aceitar_convite accept_invitation")
+PASSWORD_RESET: Final = _register_names("redefinir reset_password")
 
 OPEN: Final = "aberto"
 ACCOUNTS: Final = "contas"
@@ -119,6 +133,9 @@ CONTACT_TEACHERS: Final = "professores"
 OWNER: Final = "dono"
 MODERATOR: Final = "moderador"
 MEMBER: Final = "membro"
+
+UPHELD: Final = "aceita"
+DISMISSED: Final = "descartada"
 
 NOTIFY_ALL: Final = "tudo"
 NOTIFY_MENTIONS: Final = "mencoes"
@@ -190,17 +207,22 @@ def any_setting(name: str) -> AnySetting:
 
 
 def declare[T](
-    name: str, scope: Scope, key: Key, values: Values[T],
+    names: str, scope: Scope, key: Key, values: Values[T],
     writer: Writer, reader: Reader, audit: Audit, ends: Ends, *, restricts: bool | Closure,
     merge: Merge | MergeFunction[T], first_level: int = SERVED_LEVEL,
-    personal: Sequence[Personal] | None = None,
+    personal: Sequence[Personal] | None = None, disposable: str = "",
 ) -> Setting[T]:  # fmt: skip
-    """Add a setting to :data:`RULES`, and return its name."""
+    """Add a setting to :data:`RULES`, and return its name.
+
+    :param names: the name on the wire and in storage and, after a space, the name for HTTP and Python.
+        A setting that no client, export or audit entry shows needs only the first.
+    """
+    name = _register_names(names)
     if name in RULES:
         raise ValueError(f"the setting {name!r} is already declared")
     setting: Setting[T] = Setting(name)
     RULES[setting] = SettingRule(
-        scope, key, values, writer, reader, audit, ends, restricts, merge, first_level, personal
+        scope, key, values, writer, reader, audit, ends, restricts, merge, first_level, personal, disposable
     )
     if restricts:
         RESTRICTING.add(name)
@@ -215,119 +237,126 @@ def declare[T](
 
 # The board
 
-POLICY: Final = declare("politica", Scope.BOARD, Key.NONE, one_of(OPEN, ACCOUNTS, INVITE_ONLY, default=OPEN),
+POLICY: Final = declare("politica policy", Scope.BOARD, Key.NONE,
+    one_of({OPEN: "open", ACCOUNTS: "accounts", INVITE_ONLY: "invite"}, default=OPEN),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True,
     merge=strictest_first(INVITE_ONLY, ACCOUNTS, None, OPEN))
 
-CHANNEL_POLICY: Final = declare("criar_canais", Scope.BOARD, Key.NONE,
-    one_of(ANY_CHANNELS, NO_ANNOUNCEMENT_CHANNELS, NO_PUBLIC_CHANNELS, default=ANY_CHANNELS),
+CHANNEL_POLICY: Final = declare("criar_canais channel_policy", Scope.BOARD, Key.NONE,
+    one_of({ANY_CHANNELS: "all", NO_ANNOUNCEMENT_CHANNELS: "no_announcements", NO_PUBLIC_CHANNELS: "none"},
+        default=ANY_CHANNELS),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True,
     merge=strictest_first(NO_PUBLIC_CHANNELS, NO_ANNOUNCEMENT_CHANNELS, None, ANY_CHANNELS))
 """The public channels that users other than administrators may create."""
 
-CONTACT_RULE: Final = declare("contato", Scope.BOARD, Key.NONE,
-    one_of(CONTACT_EVERYBODY, CONTACT_CLASSMATES, CONTACT_TEACHERS, default=CONTACT_EVERYBODY),
+CONTACT_RULE: Final = declare("contato contact", Scope.BOARD, Key.NONE,
+    one_of({CONTACT_EVERYBODY: "everybody", CONTACT_CLASSMATES: "classmates", CONTACT_TEACHERS: "teachers"},
+        default=CONTACT_EVERYBODY),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True,
     merge=strictest_first(CONTACT_TEACHERS, CONTACT_CLASSMATES, None, CONTACT_EVERYBODY))
 """Limits private conversations; see :mod:`bulletin.core.board.access.contact`."""
 
-RATE_LIMITED: Final = declare("limite_ritmo", Scope.BOARD, Key.NONE, TRUE,
+RATE_LIMITED: Final = declare("limite_ritmo rate_limit", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.EITHER)
 """See :mod:`bulletin.core.server.admission.rate_limit`."""
 
-RATE_EXEMPT: Final = declare("sem_limite", Scope.BOARD, Key.USER, TRUE,
+RATE_EXEMPT: Final = declare("sem_limite rate_exempt", Scope.BOARD, Key.USER, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, merge=Merge.IF_BOTH)
 
-BOTS_RESERVED: Final = declare("robos_reservados", Scope.BOARD, Key.NONE, TRUE,
+BOTS_RESERVED: Final = declare("robos_reservados bots_reserved", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.EITHER)
 """Only administrators may add bots."""
 
-MEMBERS_PIN_AND_CALL: Final = declare("fixar_e_chamar", Scope.BOARD, Key.NONE, TRUE,
+MEMBERS_PIN_AND_CALL: Final = declare("fixar_e_chamar members_pin_and_call", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.IF_BOTH)
 """Everybody may pin posts and use ``@all`` in public channels, except those for announcements."""
 
-INVITE: Final = declare("convite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
+INVITE: Final = declare("convite invite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True, merge=Merge.IF_SAME)
 """The hash of the code that a new account needs."""
 
-ADMINISTRATOR: Final = declare("administrador", Scope.BOARD, Key.USER, TRUE,
+ADMINISTRATOR: Final = declare("administrador administrator", Scope.BOARD, Key.USER, TRUE,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.VALUE, Ends.WITH_ACCESS, restricts=True, merge=Merge.IF_BOTH)
 
-BANNED: Final = declare("banido", Scope.BOARD, Key.USER, TRUE,
+BANNED: Final = declare("banido removed", Scope.BOARD, Key.USER, TRUE,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=True, merge=Merge.EITHER,
     personal=[Personal(Place.KEY, export=True, erasure=Erasure.KEEPS)])
 """The user was removed from the board."""
 
-ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, internal(bool),
+ERASED: Final = declare("eliminado erased", Scope.BOARD, Key.USER, internal(bool),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, merge=Merge.BY_STEP,
     personal=[Personal(Place.KEY, export=False, erasure=Erasure.KEEPS)])
 """The user is removed for good, and in no list; see :mod:`bulletin.core.board.handlers.erasure`."""
 
 REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, records(ReactionTime),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
-    merge=Merge.BACKUP, personal=[])
+    merge=Merge.BACKUP, personal=[], disposable="the times of recent reactions")
 """The time and Lamport clock of one reaction per hour, for the last day. Reactions store only their clock."""
 
-BOARD_NAME: Final = declare("nome", Scope.BOARD, Key.NONE, visible_name(Subject.BOARD),
+BOARD_NAME: Final = declare("nome name", Scope.BOARD, Key.NONE, visible_name(Subject.BOARD),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-PAGE_URL: Final = declare("pagina", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.PAGE),
+PAGE_URL: Final = declare("pagina page_url", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.PAGE),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """The base of the board's links. Like the board's name, ``about`` shows it to strangers too."""
 
-PAGE_URL_SOURCE: Final = declare("pagina_origem", Scope.BOARD, Key.NONE, one_of(CHOSEN, GUESSED),
+PAGE_URL_SOURCE: Final = declare("pagina_origem page_url_source", Scope.BOARD, Key.NONE,
+    one_of({CHOSEN: "chosen", GUESSED: "guessed"}),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """How `PAGE_URL` got its value. It is absent for a value from before level 23."""
 
-GUESSED_PAGE_URL: Final = declare("pagina_detectada", Scope.BOARD, Key.NONE,
+GUESSED_PAGE_URL: Final = declare("pagina_detectada guessed_page_url", Scope.BOARD, Key.NONE,
     line(SECRET_BYTES_MAX, Subject.PAGE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """The latest guess of a supervisor. Setting it also sets `PAGE_URL`, unless that was chosen."""
 
-PURPOSE: Final = declare("finalidade", Scope.BOARD, Key.NONE, one_of(SCHOOL, UNIVERSITY, TEAM),
+PURPOSE: Final = declare("finalidade purpose", Scope.BOARD, Key.NONE,
+    one_of({SCHOOL: "school", UNIVERSITY: "university", TEAM: "team"}),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """Decides whether teachers have a badge and a larger quota, and how the page presents the board."""
 
-PRIVACY_URL: Final = declare("privacidade", Scope.BOARD, Key.NONE, web_url(PRIVACY_URL_BYTES_MAX),
+PRIVACY_URL: Final = declare("privacidade privacy_url", Scope.BOARD, Key.NONE, web_url(PRIVACY_URL_BYTES_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """The URL of the institution's privacy notice, which ``about`` shows to strangers too."""
 
-FILE_SIZE_LIMIT: Final = declare("arquivo_max", Scope.BOARD, Key.NONE, count(FILE_BYTES_MAX),
+FILE_SIZE_LIMIT: Final = declare("arquivo_max file_size_limit", Scope.BOARD, Key.NONE, count(FILE_BYTES_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-USER_QUOTA: Final = declare("espaco_conta", Scope.BOARD, Key.NONE, count(USER_QUOTA_BYTES),
+USER_QUOTA: Final = declare("espaco_conta user_quota", Scope.BOARD, Key.NONE, count(USER_QUOTA_BYTES),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-TEACHER_QUOTA: Final = declare("espaco_professor", Scope.BOARD, Key.NONE, count(TEACHER_QUOTA_BYTES),
+TEACHER_QUOTA: Final = declare("espaco_professor teacher_quota", Scope.BOARD, Key.NONE,
+    count(TEACHER_QUOTA_BYTES),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """Read it with :func:`bulletin.core.board.access.quotas.teacher_quota`: the default doesn't always apply."""
 
-SHARED_QUOTA: Final = declare("espaco_aberto", Scope.BOARD, Key.NONE, count(SHARED_QUOTA_BYTES),
+SHARED_QUOTA: Final = declare("espaco_aberto shared_quota", Scope.BOARD, Key.NONE, count(SHARED_QUOTA_BYTES),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """The file quota that all users without a password share."""
 
-CHANNEL_LIMIT: Final = declare("limite_canais", Scope.BOARD, Key.NONE, count(CHANNELS_MAX),
+CHANNEL_LIMIT: Final = declare("limite_canais channel_limit", Scope.BOARD, Key.NONE, count(CHANNELS_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """This and the next three are the board-wide limits; see :mod:`bulletin.core.board.capacity`."""
 
-GROUP_LIMIT: Final = declare("limite_grupos", Scope.BOARD, Key.NONE, count(50_000),
+GROUP_LIMIT: Final = declare("limite_grupos group_limit", Scope.BOARD, Key.NONE, count(50_000),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-ITEM_LIMIT: Final = declare("limite_itens", Scope.BOARD, Key.NONE, count(ITEM_LIMIT_DEFAULT),
+ITEM_LIMIT: Final = declare("limite_itens item_limit", Scope.BOARD, Key.NONE, count(ITEM_LIMIT_DEFAULT),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-FILE_LIMIT: Final = declare("limite_arquivos", Scope.BOARD, Key.NONE, count(FILE_LIMIT_DEFAULT),
+FILE_LIMIT: Final = declare("limite_arquivos file_count_limit", Scope.BOARD, Key.NONE,
+    count(FILE_LIMIT_DEFAULT),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-CHANNEL_SHARE: Final = declare("cota_canais", Scope.BOARD, Key.NONE, count(1000),
+CHANNEL_SHARE: Final = declare("cota_canais channel_share", Scope.BOARD, Key.NONE, count(1000),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """How many channels and webhooks one account may ever create. Deleted channels count, since their names stay stored."""
 
-ITEM_SHARE: Final = declare("cota_itens", Scope.BOARD, Key.NONE, count(100_000),
+ITEM_SHARE: Final = declare("cota_itens item_share", Scope.BOARD, Key.NONE, count(100_000),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """How many values of settings one account may add, such as reactions, attachments, pins and roles."""
 
-USER_SHARE: Final = declare("cota_usuarios", Scope.BOARD, Key.NONE, count(10_000),
+USER_SHARE: Final = declare("cota_usuarios user_share", Scope.BOARD, Key.NONE, count(10_000),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """How many accounts one invitation may create."""
 
@@ -352,7 +381,7 @@ GUEST_LINK: Final = declare("link_visitante", Scope.BOARD, Key.OTHER, record(Gue
     merge=Merge.IF_BOTH, personal=[])
 """Marks a :data:`LINK` as an invitation for guests."""
 
-AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, record(AuditEntry),
+AUDIT_LOG: Final = declare("registro log", Scope.BOARD, Key.OTHER, record(AuditEntry),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP,
     personal=[Personal("by", export={"time": "time", "action": "action", "channel": "channel"},
             erasure=Erasure.BY_HANDLER),
@@ -367,10 +396,11 @@ STORE_CLAIM: Final = declare("posse", Scope.BOARD, Key.NONE, internal(list[str])
 """The latest tokens of the board's claim to the S3 store, newest first."""
 
 TRUSTED_DATE: Final = declare("data_confiavel", Scope.BOARD, Key.NONE, record(TrustedDate),
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP, personal=[])
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP, personal=[],
+    disposable="the last recorded date; check the machines' clocks before you start")
 """See :mod:`bulletin.core.board.handlers.dates`. A command's own time is stored, whatever its value."""
 
-CONFIRMED_DATE: Final = declare("data_confirmada", Scope.BOARD, Key.NONE, SECONDS,
+CONFIRMED_DATE: Final = declare("data_confirmada confirmed_date", Scope.BOARD, Key.NONE, SECONDS,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """Setting it to today's date renews `TRUSTED_DATE`, even after a long gap."""
 
@@ -379,7 +409,7 @@ FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, inte
     merge=Merge.BACKUP, personal=[])
 """The number of streams before the first command of revision 3 (see :mod:`bulletin.core.board.legacy_mentions`)."""
 
-FROZEN_NAME: Final = declare("apelido_congelado", Scope.USER, Key.NONE, internal(str),
+FROZEN_NAME: Final = declare("apelido_congelado earlier_display_name", Scope.USER, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export=True)])
 """A user's :data:`DISPLAY_NAME` before that command."""
@@ -391,24 +421,26 @@ FROZEN_REMOVAL: Final = declare("banido_congelado", Scope.BOARD, Key.USER, inter
 
 # Channels
 
-TOPIC: Final = declare("topico", Scope.CHANNEL, Key.NONE, line(TOPIC_BYTES_MAX, Subject.TOPIC),
-    Writer.MODERATOR, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP)
+TOPIC: Final = declare("topico topic", Scope.CHANNEL, Key.NONE, line(TOPIC_BYTES_MAX, Subject.TOPIC),
+    Writer.MODERATOR, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
+    disposable="a channel's topic")
 
-TOPIC_AUTHOR: Final = declare("autor_topico", Scope.CHANNEL, Key.NONE, record(AuthoredTopic),
+TOPIC_AUTHOR: Final = declare("autor_topico written_topic", Scope.CHANNEL, Key.NONE, record(AuthoredTopic),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal("author", export={"text": "topic"})])
+    personal=[Personal("author", export={"text": "topic"})], disposable="who wrote a channel's topic")
 """It exists for the author's export."""
 
-PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
+PRIVATE: Final = declare("privado private", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
     restricts=Closure(roles=(OWNER, MODERATOR, MEMBER), webhooks=True, only_posts=False, announces=False),
     merge=Merge.EITHER)
 
-ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR, MEMBER),
+ROLE: Final = declare("papel role", Scope.CHANNEL, Key.USER,
+    one_of({OWNER: "owner", MODERATOR: "moderator", MEMBER: "member"}),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True,
     merge=strictest_first(None, MEMBER, MODERATOR, OWNER))
 
-APPROVED: Final = declare("aprovado", Scope.CHANNEL, Key.NONE, TRUE,
+APPROVED: Final = declare("aprovado approved", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False,
     merge=Merge.IF_BOTH)
 """A teacher has created or confirmed this space or private channel. Its teachers may change this too."""
@@ -418,19 +450,19 @@ OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, interna
     personal=[])
 """The channel's last owner was erased. That gives its members no further permissions."""
 
-CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, record(Creation),
+CREATED: Final = declare("criado created_channel", Scope.CHANNEL, Key.NONE, record(Creation),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[Personal("creator", export={"time": "time"})])
 """A channel's creator and creation time. They are removed once another account posts there."""
 
 BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, internal(list[list[int]]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
-    personal=[])
+    personal=[], disposable="the record of deletions; the posts stay deleted")
 """The ranges of a channel's or an inbox's posts that ``delete_recent`` has deleted."""
 
 LAST_DELETED: Final = declare("ultimas_apagadas", Scope.CHANNEL, Key.NONE, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
-    personal=[])
+    personal=[], disposable="the record of deletions; the posts stay deleted")
 """The posts of a channel or an inbox that were deleted last, which a command's inspector may have missed."""
 
 BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(int),
@@ -443,68 +475,68 @@ ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, record(Arrival),
     personal=[Personal(Place.KEY, export=False)])
 """The user's latest `Arrival` in a channel that had posts, and that they could not read before."""
 
-RECEIPTS_FROM: Final = declare("vistos_desde", Scope.CHANNEL, Key.NONE, count(),
+RECEIPTS_FROM: Final = declare("vistos_desde read_receipts_from", Scope.CHANNEL, Key.NONE, count(),
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[])
 """From this post on, the moderators of a private announcement channel can see who has not read a post."""
 
-MUTED: Final = declare("silenciado", Scope.CHANNEL_OR_BOARD, Key.USER, SECONDS,
+MUTED: Final = declare("silenciado muted", Scope.CHANNEL_OR_BOARD, Key.USER, SECONDS,
     Writer.MODERATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True, merge=highest)
 """A request gives the duration. The stored value is the end, in seconds since the epoch."""
 
-KEEP_DAYS: Final = declare("guardar_dias", Scope.CHANNEL, Key.NONE, count(),
+KEEP_DAYS: Final = declare("guardar_dias keep_days", Scope.CHANNEL, Key.NONE, count(),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.LATER)
 
-KEEP_POSTS: Final = declare("guardar_posts", Scope.CHANNEL, Key.NONE, count(),
+KEEP_POSTS: Final = declare("guardar_posts keep_posts", Scope.CHANNEL, Key.NONE, count(),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.LATER)
 
-TITLE: Final = declare("titulo", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, Subject.TITLE),
+TITLE: Final = declare("titulo title", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, Subject.TITLE),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP)
 """A text that is shown in place of the name."""
 
-ARCHIVED: Final = declare("arquivado", Scope.CHANNEL, Key.NONE, TRUE,
+ARCHIVED: Final = declare("arquivado archived", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
     restricts=Closure(roles=(), webhooks=False, only_posts=False, announces=False, reason=Reason.ARCHIVED),
     merge=Merge.EITHER)
 
-ANNOUNCEMENTS: Final = declare("anuncios", Scope.CHANNEL, Key.NONE, TRUE,
+ANNOUNCEMENTS: Final = declare("anuncios announcements", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
     restricts=Closure(roles=(OWNER, MODERATOR), webhooks=True, only_posts=True, announces=True,
         reason=Reason.ANNOUNCEMENTS),
     merge=Merge.EITHER)
 
-THREADED: Final = declare("fios", Scope.CHANNEL, Key.NONE, TRUE,
+THREADED: Final = declare("fios threads", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.IF_BOTH)
 """Clients show only the first post of each thread. This setting and :data:`ANNOUNCEMENTS` replace each other."""
 
-ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TRUE,
+ALL_MAY_MENTION_ALL: Final = declare("mencao_todos mention_all", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.IF_BOTH)
 
-ANONYMOUS_QUESTIONS: Final = declare("anonimas", Scope.CHANNEL, Key.NONE, TRUE,
+ANONYMOUS_QUESTIONS: Final = declare("anonimas anonymous_questions", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.IF_BOTH)
 """Members may begin anonymous threads; see :mod:`bulletin.core.board.handlers.anonymous_posts`."""
 
-HIDDEN_MUTES: Final = declare("silencio_oculto", Scope.CHANNEL, Key.NONE, TRUE,
+HIDDEN_MUTES: Final = declare("silencio_oculto hidden_mutes", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.EITHER)
 """A channel with this roster has allowed anonymous questions, so members don't see each other's mutes."""
 
-GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, internal(str),
+GROUP_CREATOR: Final = declare("criador_grupo created_group", Scope.CHANNEL, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.VALUE, export={}, erasure=Erasure.KEEPS)])
 """An erasure keeps it, so that the group stays exempt from the limits (`Groups.orphaned`)."""
 
-GROUP: Final = declare("grupo", Scope.CHANNEL, Key.NONE, TRUE,
+GROUP: Final = declare("grupo group", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """The channel is a group conversation, in which nobody has more than a member's permissions.
 
 It outlasts the channel, so that the deletion is not announced and the name is not used again.
 """
 
-REMOVED: Final = declare("removido", Scope.CHANNEL, Key.NONE, TRUE,
+REMOVED: Final = declare("removido deleted", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BY_STEP)
 """The channel was deleted."""
 
-TRASHED: Final = declare("lixeira", Scope.CHANNEL, Key.NONE, record(Trashed),
+TRASHED: Final = declare("lixeira trash", Scope.CHANNEL, Key.NONE, record(Trashed),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BY_STEP,
     personal=[Personal("by", export={"time": "time"}, erasure=Erasure.KEEPS)])
 """The channel is in the trash. For a space's first channel, that applies to the whole space."""
@@ -529,30 +561,32 @@ IMPORTING: Final = declare("importando", Scope.CHANNEL, Key.NONE, internal(int),
     merge=Merge.BACKUP, personal=[])
 """The number of posts imported so far, until the import is complete."""
 
-WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, record(StoredWebhook),
+WEBHOOK: Final = declare("gancho webhook", Scope.CHANNEL, Key.OTHER, record(StoredWebhook),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=True, merge=Merge.IF_SAME,
     personal=[Personal("creator", export={"name": "name", "created_at": "time"})])
 """A `StoredWebhook` for the :func:`token_id` of each webhook's key."""
 
-WEBHOOK_CREATOR: Final = declare("criador_gancho", Scope.CHANNEL, Key.OTHER, record(WebhookOrigin),
+WEBHOOK_CREATOR: Final = declare("criador_gancho created_webhook", Scope.CHANNEL, Key.OTHER,
+    record(WebhookOrigin),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[Personal("creator", export={"name": "name"})])
 """A webhook's name and creator. They outlast its revocation, so that a block still covers its posts."""
 
 # Spaces. Apart from SPACE, these are stored for a space's first channel.
 
-SPACE: Final = declare("espaco", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, Subject.NAME),
+SPACE: Final = declare("espaco space", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, Subject.NAME),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True, merge=Merge.BY_STEP)
 """The channel whose roster this one shares. A space's first channel names itself."""
 
-SPACE_TITLE: Final = declare("titulo_espaco", Scope.CHANNEL, Key.NONE, visible_name(Subject.TITLE),
+SPACE_TITLE: Final = declare("titulo_espaco space_title", Scope.CHANNEL, Key.NONE,
+    visible_name(Subject.TITLE),
     Writer.OWNER, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP)
 
-SPACE_CREATOR: Final = declare("criador_espaco", Scope.CHANNEL, Key.NONE, internal(str),
+SPACE_CREATOR: Final = declare("criador_espaco created_space", Scope.CHANNEL, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.VALUE, export={})])
 
-JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, record(StoredJoinLink),
+JOIN_LINK: Final = declare("link_espaco join_link", Scope.CHANNEL, Key.OTHER, record(StoredJoinLink),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
     merge=merge_join_links, personal=[Personal("creator", export={"expires_at": "expires"})])
 """A `StoredJoinLink` for the :func:`token_id` of each link's key."""
@@ -567,7 +601,7 @@ INHERITED_LINK: Final = declare("link_herdado", Scope.CHANNEL, Key.OTHER, TRUE,
     merge=Merge.EITHER, personal=[])
 """The id of each join link that has passed to another owner. It never gets an administrator's powers."""
 
-BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
+BARRED: Final = declare("barrado removed_from_space", Scope.CHANNEL, Key.USER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.EITHER)
 """Somebody else removed the user from the space, so its links don't admit them."""
 
@@ -576,33 +610,33 @@ SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, HIDDEN_MUTES, ARCHIVED, SPACE_T
 
 # Users
 
-MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
+MAY_INVITE: Final = declare("convida may_invite", Scope.USER, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, merge=Merge.IF_BOTH)
 """The user is a teacher, whose join links create accounts on an invite-only board."""
 
-GUEST: Final = declare("visitante", Scope.USER, Key.NONE, TRUE,
+GUEST: Final = declare("visitante guest", Scope.USER, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, merge=Merge.EITHER)
 """See :mod:`bulletin.core.board.access.guests`. It outlasts a removal, or undoing that would promote the guest."""
 
-GUEST_UNTIL: Final = declare("visitante_ate", Scope.USER, Key.NONE, SECONDS,
+GUEST_UNTIL: Final = declare("visitante_ate guest_until", Scope.USER, Key.NONE, SECONDS,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True, merge=lowest)
 """When a guest's access ends, in seconds since the epoch."""
 
-PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, internal(bytes),
+PASSWORD: Final = declare("senha password", Scope.USER, Key.NONE, internal(bytes),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True, merge=Merge.BY_STEP,
     personal=[Personal(Place.SUBJECT, export={}, erasure=Erasure.BY_HANDLER)])
 """The password's verifier."""
 
-BOT: Final = declare("robo", Scope.USER, Key.NONE, internal(str),
+BOT: Final = declare("robo bot", Scope.USER, Key.NONE, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export=True, erasure=Erasure.KEEPS)])
 """The owner of a bot; see :mod:`bulletin.core.board.handlers.bots`. A repeated erasure needs it."""
 
-IMPORTED_USER: Final = declare("origem", Scope.USER, Key.NONE, record(ImportedUser),
+IMPORTED_USER: Final = declare("origem imported_account", Scope.USER, Key.NONE, record(ImportedUser),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export={})])
 
-TOKEN: Final = declare("ficha", Scope.OWN, Key.OTHER, record(StoredToken),
+TOKEN: Final = declare("ficha token", Scope.OWN, Key.OTHER, record(StoredToken),
     Writer.SELF, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=True, merge=Merge.IF_BOTH,
     personal=[Personal(Place.SUBJECT, export={"device": "device", "issued_at": "time",
             "expires_at": "expires"})])
@@ -613,18 +647,20 @@ REMOVED_TOKEN: Final = declare("ficha_de_removido", Scope.USER, Key.OTHER, TRUE,
     personal=[Personal(Place.SUBJECT, export=False)])
 """The id of each token that a removal has ended. It opens nothing, but its holder is told of the removal."""
 
-PUSH: Final = declare("push", Scope.OWN, Key.OTHER, record(PushTarget),
+PUSH: Final = declare("push push", Scope.OWN, Key.OTHER, record(PushTarget),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.IF_SAME,
-    personal=[Personal(Place.SUBJECT, export={"page": "page", "language": "language"})])
+    personal=[Personal(Place.SUBJECT, export={"page": "page", "language": "language"})],
+    disposable="a push subscription")
 """The subscription of a login. It is removed with that login."""
 
-DISPLAY_NAME: Final = declare("apelido", Scope.OWN, Key.NONE, visible_name(Subject.DISPLAY_NAME),
+DISPLAY_NAME: Final = declare("apelido display_name", Scope.OWN, Key.NONE, visible_name(Subject.DISPLAY_NAME),
     Writer.NAME, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
-READ_POSITION: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
+READ_POSITION: Final = declare("lido read", Scope.OWN, Key.OTHER, count(minimum=0),
     Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export=True, key_label="conversation"),
-        Personal(Place.KEY, export=False)])
+        Personal(Place.KEY, export=False)],
+    disposable="a read position")
 """The last post that the user has read, in each channel and private conversation."""
 
 READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, internal(int),
@@ -632,120 +668,126 @@ READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, internal(
     personal=[Personal(Place.SUBJECT, export=False), Personal(Place.KEY, export=False)])
 """The generation of a read position, unless 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
 
-NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
+NOTIFY: Final = declare("avisos notifications", Scope.OWN, Key.CHANNEL,
+    one_of({NOTIFY_ALL: "all", NOTIFY_MENTIONS: "mentions", NOTIFY_NONE: "none"}),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False,
-    merge=Merge.BACKUP)
+    merge=Merge.BACKUP, disposable="a notification preference")
 
-BLOCKED: Final = declare("bloqueado", Scope.OWN, Key.USER, TRUE,
+BLOCKED: Final = declare("bloqueado blocked", Scope.OWN, Key.USER, TRUE,
     Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=True, merge=Merge.EITHER,
     personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
 """See :mod:`bulletin.core.board.access.blocking`."""
 
-MUTED_CONVERSATION: Final = declare("conversa_silenciada", Scope.OWN, Key.USER, TRUE,
+MUTED_CONVERSATION: Final = declare("conversa_silenciada muted_conversation", Scope.OWN, Key.USER, TRUE,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
 """Another user's private messages arrive, but don't notify."""
 
-STARRED_CHANNEL: Final = declare("canal_favorito", Scope.OWN, Key.CHANNEL, TRUE,
+STARRED_CHANNEL: Final = declare("canal_favorito starred_channel", Scope.OWN, Key.CHANNEL, TRUE,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False,
-    merge=Merge.BACKUP)
+    merge=Merge.BACKUP, disposable="a star")
 """The sidebar lists this channel or group first."""
 
-STARRED_CONVERSATION: Final = declare("conversa_favorita", Scope.OWN, Key.USER, TRUE,
+STARRED_CONVERSATION: Final = declare("conversa_favorita starred_conversation", Scope.OWN, Key.USER, TRUE,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
+    personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)], disposable="a star")
 """The sidebar lists the private conversation with this user first."""
 
-QUIET_HOURS: Final = declare("sossego", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
+QUIET_HOURS: Final = declare("sossego quiet_hours", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export=True)])
+    personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference")
 """See :mod:`bulletin.core.notifications.quiet_hours`."""
 
-PAUSE: Final = declare("pausa", Scope.OWN, Key.NONE, SECONDS,
+PAUSE: Final = declare("pausa pause", Scope.OWN, Key.NONE, SECONDS,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export=True)])
+    personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference")
 """Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored."""
 
-FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, record(ThreadMark),
+FOLLOWING: Final = declare("seguindo following", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export={"seq": "after"})])
+    personal=[Personal(Place.SUBJECT, export={"seq": "after"})], disposable="following a thread")
 """The post after which a thread's replies notify; see :mod:`bulletin.core.board.handlers.threads`."""
 
-THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, record(ThreadMark),
+THREAD_READ: Final = declare("lido_fios threads_read", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export={"seq": "read"})])
+    personal=[Personal(Place.SUBJECT, export={"seq": "read"})], disposable="a read position in a thread")
 """The last post that the user has read in a thread. It counts where it is above :data:`READ_POSITION`."""
 
-MARKED_UNREAD: Final = declare("fio_nao_lido", Scope.OWN, Key.POST, record(ThreadMark),
+MARKED_UNREAD: Final = declare("fio_nao_lido marked_unread", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD | Ends.WITH_POST, restricts=False,
-    merge=Merge.BACKUP, personal=[Personal(Place.SUBJECT, export={})])
+    merge=Merge.BACKUP, personal=[Personal(Place.SUBJECT, export={})], disposable="a thread's mark as unread")
 """The user has marked a thread as unread, so its first post counts whatever the read positions say.
 
 The ``seq`` is that of the post at which the user did so.
 """
 
-SAVED: Final = declare("salva", Scope.OWN, Key.POST, internal(int),
+SAVED: Final = declare("salva saved_post", Scope.OWN, Key.POST, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export={})])
+    personal=[Personal(Place.SUBJECT, export={})], disposable="a saved post")
 """The Lamport clock at which the user saved a post. It outlasts the post."""
 
-SCHEDULED: Final = declare("agendada", Scope.OWN, Key.OTHER, record(WaitingPost),
+SCHEDULED: Final = declare("agendada scheduled_post", Scope.OWN, Key.OTHER, record(WaitingPost),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export={"stream": "conversation", "text": "text", "due": "time",
             "weekly": "weekly", "files": "files"}),
-        Personal("stream", export=False, erasure=Erasure.BY_HANDLER)])
+        Personal("stream", export=False, erasure=Erasure.BY_HANDLER)],
+    disposable="a scheduled post")
 """Scheduled posts by their numbers; see :mod:`bulletin.core.board.handlers.scheduling`."""
 
 # E-mail; see `bulletin.core.server.mail`
 
-MAIL_ON: Final = declare("correio", Scope.BOARD, Key.NONE, TRUE,
+MAIL_ON: Final = declare("correio mail", Scope.BOARD, Key.NONE, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """The operator has switched e-mail on, so pages offer it."""
 
 MAIL_CONFIG: Final = declare("correio_config", Scope.BOARD, Key.NONE, record(MailConfig),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
-    merge=Merge.BACKUP, personal=[])
+    merge=Merge.BACKUP, personal=[], disposable="the options of `mail on`")
 
 MAIL_ROUND: Final = declare("correio_rodada", Scope.BOARD, Key.NONE, record(MailRound),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
-    merge=Merge.BACKUP, personal=[])
+    merge=Merge.BACKUP, personal=[], disposable="the progress of summaries")
 
 MAIL_FAILURE: Final = declare("correio_falha", Scope.BOARD, Key.NONE, line(64),
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP,
+    disposable="the cause of the latest failure to send mail")
 """The cause of the latest failure to send mail, until a mail is accepted. It outlasts an election."""
 
-EMAIL: Final = declare("email", Scope.USER, Key.NONE, record(StoredEmail),
+EMAIL: Final = declare("email email", Scope.USER, Key.NONE, record(StoredEmail),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, merge=merge_emails,
     personal=[Personal(Place.SUBJECT, export={"address": "address", "is_confirmed": "confirmed",
-            "language": "language", "summaries": "summaries", "resets": "resets"})])
+            "language": "language", "summaries": "summaries", "resets": "resets"})],
+    disposable="a person's e-mail address and choices")
 
 MAIL_OWED: Final = declare("correio_devido", Scope.USER, Key.NONE, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.SUBJECT, export=False)])
+    personal=[Personal(Place.SUBJECT, export=False)], disposable="the progress of summaries")
 """Marks a user whose summary was refused: the Lamport clock after which posts have yet to be mailed."""
 
-SUMMARIES_PAUSED: Final = declare("resumos_pausados", Scope.USER, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, merge=Merge.BACKUP)
+SUMMARIES_PAUSED: Final = declare("resumos_pausados summaries_paused", Scope.USER, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_ACCESS, restricts=False, merge=Merge.BACKUP,
+    disposable="the note that summaries were switched off")
 """An administrator's reset has switched the summaries off, and the user has yet to decide about them."""
 
-MAILED_LINK: Final = declare("link_email", Scope.USER, Key.OTHER, record(MailedLink),
+MAILED_LINK: Final = declare("link_email mailed_reset_link", Scope.USER, Key.OTHER, record(MailedLink),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, merge=Merge.IF_BOTH,
-    personal=[Personal(Place.SUBJECT, export={"issued_at": "time", "expires_at": "expires"})])
+    personal=[Personal(Place.SUBJECT, export={"issued_at": "time", "expires_at": "expires"})],
+    disposable="a mailed reset link")
 """A `MailedLink` for the :func:`token_id` of each key."""
 
 # Single sign-on; see `bulletin.core.board.access.identities`
 
-PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, record(Provider),
+PROVIDER: Final = declare("provedor provider", Scope.BOARD, Key.NONE, record(Provider),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False,
     merge=Merge.LATER, personal=[])
 """The OpenID Connect `Provider`."""
 
-LINKED_IDENTITY: Final = declare("vinculo", Scope.USER, Key.NONE, record(LinkedIdentity),
+LINKED_IDENTITY: Final = declare("vinculo linked_identity", Scope.USER, Key.NONE, record(LinkedIdentity),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=merge_identities,
     personal=[Personal(Place.SUBJECT, export={"namespace": "issuer", "linked_at": "time",
             "name_claim": "claim", "claimed_name": "name", "revoked_at": "revoked"})])
 
-IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, internal(str),
+IDENTITY_OWNER: Final = declare("identidade identity", Scope.BOARD, Key.OTHER, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.EITHER,
     personal=[Personal(Place.VALUE, export=False, erasure=Erasure.KEEPS)])
 """The user to whom each identity's hash was last linked."""
@@ -765,14 +807,14 @@ TERMINAL_TOKEN: Final = declare("ficha_terminal", Scope.OWN, Key.OTHER, internal
 
 # Posts and files
 
-PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, internal(int),
+PINNED: Final = declare("fixado pin", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_POST, restricts=False,
-    merge=Merge.BACKUP, personal=[])
+    merge=Merge.BACKUP, personal=[], disposable="a pin")
 """The Lamport clock at which the post was pinned."""
 
-REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, internal(int),
+REACTION: Final = declare("reacao reaction", Scope.POST, Key.OTHER, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.KEY_SUFFIX, export={}, key_label="emoji")])
+    personal=[Personal(Place.KEY_SUFFIX, export={}, key_label="emoji")], disposable="a reaction")
 """The Lamport clock of each `StoredReaction`."""
 
 BY_STAFF: Final = "staff"
@@ -781,27 +823,28 @@ BY_ASKER: Final = "asker"
 # Batches remove values in the order of declaration, and this one must not outlast RESOLVED.
 ACCEPTED_BY: Final = declare("aceita_por", Scope.CHANNEL, Key.SEQ, internal(str),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
-    personal=[])
+    personal=[], disposable="a question's state")
 """`BY_STAFF` or `BY_ASKER`, for this question's accepted answer. A name would reveal an anonymous asker."""
 
-RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, internal(int),
+RESOLVED: Final = declare("resolvido resolve", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
-    merge=Merge.BACKUP, personal=[])
+    merge=Merge.BACKUP, personal=[], disposable="a question's state")
 """The thread that begins with this post is resolved. The value is its accepted answer's ``seq``, or True."""
 
 WAITING: Final = declare("em_espera", Scope.CHANNEL, Key.SEQ, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
-    personal=[])
+    personal=[], disposable="a question's state")
 """The channel's last ``seq`` when this question was kept waiting. Only a later staff reply answers it."""
 
 QUESTION_STATE: Final[frozenset[str]] = frozenset({RESOLVED, WAITING, ACCEPTED_BY})
 
 STAFF_POSTS: Final = declare("posts_equipe", Scope.CHANNEL, Key.USER, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.KEY, export=False)])
+    personal=[Personal(Place.KEY, export=False)],
+    disposable="who wrote as staff; the questions that this person answered wait again")
 """Each ``seq`` at which the user began or ceased to write as staff. It outlasts the user's removal."""
 
-ASKER: Final = declare("autor_anonimo", Scope.CHANNEL, Key.SEQ, record(Asker),
+ASKER: Final = declare("autor_anonimo anonymous_post", Scope.CHANNEL, Key.SEQ, record(Asker),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[Personal("user", export={}, erasure=Erasure.BY_HANDLER)])
 """The author of an anonymous post. The record outlasts the post's deletion, so that an abuser can't vanish."""
@@ -813,27 +856,29 @@ POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
 POLL_CLOSED: Final = declare("enquete_encerrada", Scope.POST, Key.NONE, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP)
 
-VOTE: Final = declare("voto", Scope.POST, Key.USER, internal(list[int]),
+VOTE: Final = declare("voto vote", Scope.POST, Key.USER, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
-    personal=[Personal(Place.KEY, export=True)])
+    personal=[Personal(Place.KEY, export=True)], disposable="a vote")
 """The numbers of the options that a user has chosen."""
 
 LEFTOVERS: Final = declare("sobras", Scope.BOARD, Key.OTHER, TRUE,
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BACKUP, personal=[])
 """The `post_key` of each deleted post whose reactions and votes the leader is still removing."""
 
-REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, record(StoredReport),
+REPORT: Final = declare("denuncia report", Scope.CHANNEL_OR_BOARD, Key.OTHER,
+    record(StoredReport, audited={UPHELD: "upheld", DISMISSED: "dismissed"}),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.BY_STEP,
     personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",
             "seq": "seq"}),
         Personal("author", export=False), Personal(Place.KEY_SUFFIX, export=False)])
 """Only its reporter's export has it, without the copy."""
 
-EVIDENCE_DAYS: Final = declare("provas_dias", Scope.BOARD, Key.NONE, count(maximum=EVIDENCE_DAYS_MAX),
+EVIDENCE_DAYS: Final = declare("provas_dias evidence_days", Scope.BOARD, Key.NONE,
+    count(maximum=EVIDENCE_DAYS_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.LATER)
 """The days for which a report is kept after staff have deleted its post."""
 
-KEPT_REPORT: Final = declare("prova", Scope.BOARD, Key.OTHER, record(StoredEvidence),
+KEPT_REPORT: Final = declare("prova kept_report", Scope.BOARD, Key.OTHER, record(StoredEvidence),
     Writer.SERVER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.BY_STEP,
     personal=[Personal("reporter", export={"time": "time", "reason": "reason", "stream": "conversation",
             "seq": "seq"}, erasure=Erasure.BY_HANDLER),

@@ -90,8 +90,8 @@ def valid_emoji(raw: object, field: str) -> str:
     return text
 
 
-_SENDER: Final = Field("user src from", validation.writable_name)
-_EDITING_USER: Final = Field("user src from", validation.name)
+_SENDER: Final = Field("user src from", validation.writable_name, english="user")
+_EDITING_USER: Final = Field("user src from", validation.name, english="user")
 _RECEIVER: Final = Field("receptor dst to", validation.writable_name)
 _OPTIONAL_RECEIVER: Final = Field("receptor dst to", validation.name, "")
 _PARTNER: Final = Field("com with", validation.name, None)

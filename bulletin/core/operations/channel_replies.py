@@ -67,7 +67,7 @@ class Unread:
     unread: Annotated[int, Field("nao_lidas unread", _COUNT)]
     mentions: Annotated[tuple[int, ...], Field("mencoes mentions", list_of(_COUNT))]
     uncounted: Annotated[tuple[int, ...], Field("descontadas uncounted", list_of(_COUNT), ())] = ()
-    purged: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
+    purged: Annotated[int, Field("apagado_ate", _COUNT, 0, english="purged_up_to")] = 0
     roots: Annotated[tuple[int, ...], Field("raizes roots", list_of(_COUNT), ())] = ()
     bulk_deleted: Annotated[tuple[int, ...], Field("em_massa bulk_deleted", list_of(_COUNT), ())] = ()
 

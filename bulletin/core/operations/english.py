@@ -1,4 +1,4 @@
-"""English names for the protocol's fields, settings and values.
+"""Collects the English names that fields, settings and values declare, and translates messages with them.
 
 The HTTP API and the Python library add them next to the wire's names, so ZeroMQ messages don't grow. A value
 is translated only under an English name that older versions did not send.
@@ -8,131 +8,65 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from bulletin.core.board.reading.search import FilterProblem
+from bulletin.core.board.settings import ENGLISH_NAMES, RULES
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, SUBJECT_BY_WIRE_NAME
-from bulletin.core.operations.people_replies import ENGLISH_POLICIES
-from bulletin.core.operations.table import OPERATIONS_BY_NAME
-from bulletin.core.wire.fields import Field
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, READ_LEVEL, ReadLevel
+from bulletin.core.wire.fields import ADDED_NAMES
+from bulletin.core.wire.refusals import REFUSAL_NAMES
 
 NAMES_HEADER: Final = "Bulletin-Names"
 WIRE_NAMES: Final = "wire"
 """The value of that HTTP header with which our own clients decline the English names."""
 
-FIELDS: Final = {
-    # requests
-    "leitura": "consistency", "conferir": "careful",
-    # replies
-    "existente": "existing", "contas": "accounts", "administradores": "administrators", "recibo": "receipt",
-    "indice": "index", "termo": "term", "apagado_ate": "purged_up_to", "importado_ate": "imported_up_to",
-    "filtros": "filters", "filtro": "filter", "problema": "problem", "politica": "access",
-    # posts
-    "enviado": "sent", "recebido": "received", "incerteza": "uncertainty",
-    "responde": "reply", "dono": "owner",
-    "arquivos": "files", "reacoes": "reactions", "todos": "may_mention_all", "mencoes": "mentions",
-    "contagens_reacoes": "reaction_counts", "nome": "name", "tipo": "type", "tamanho": "size",
-    "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
-    "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
-    "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time", "mencao_resposta": "reply_mention",
-    "descricao": "description", "encerrada": "closed",
-    # errors
-    "erro": "error", "definitivo": "definite", "tente_em": "retry_after",
-    "campo": "field", "motivo": "reason",
-    "sobre": "subject", "cabem": "fits", "parecido": "similar", "espaco": "space",
-}  # fmt: skip
+READ_LEVEL.english = ADDED_NAMES[READ_LEVEL.name] = "consistency"
+
+FIELDS: Final = ADDED_NAMES | REFUSAL_NAMES | {"politica": "access", "importado_ate": "imported_up_to"}
 """The fields that have no English alias on the wire. ``politica`` has one, but with Portuguese values."""
 
-SETTINGS: Final = {
-    "politica": "policy", "criar_canais": "channel_policy", "robos_reservados": "bots_reserved",
-    "contato": "contact", "aprovado": "approved", "fixar_e_chamar": "members_pin_and_call",
-    "convite": "invite", "administrador": "administrator", "banido": "removed", "nome": "name",
-    "pagina": "page_url", "arquivo_max": "file_size_limit", "espaco_conta": "user_quota",
-    "limite_canais": "channel_limit", "limite_grupos": "group_limit", "limite_itens": "item_limit",
-    "limite_arquivos": "file_count_limit", "espaco_professor": "teacher_quota",
-    "espaco_aberto": "shared_quota", "cota_canais": "channel_share", "cota_itens": "item_share",
-    "cota_usuarios": "user_share", "topico": "topic", "privado": "private", "papel": "role",
-    "silenciado": "muted", "guardar_dias": "keep_days", "guardar_posts": "keep_posts", "titulo": "title",
-    "arquivado": "archived", "anuncios": "announcements", "fios": "threads", "mencao_todos": "mention_all",
-    "removido": "deleted", "senha": "password", "ficha": "token", "apelido": "display_name", "lido": "read",
-    "canal_favorito": "starred_channel", "conversa_favorita": "starred_conversation",
-    "avisos": "notifications", "limite_ritmo": "rate_limit", "sem_limite": "rate_exempt",
-    "bloqueado": "blocked", "conversa_silenciada": "muted_conversation", "sossego": "quiet_hours",
-    "pausa": "pause", "anonimas": "anonymous_questions",
-    "espaco": "space", "titulo_espaco": "space_title", "convida": "may_invite",
-    "finalidade": "purpose", "privacidade": "privacy_url",
-    "pagina_origem": "page_url_source", "pagina_detectada": "guessed_page_url",
-    "provas_dias": "evidence_days", "data_confirmada": "confirmed_date",
-    "visitante": "guest", "visitante_ate": "guest_until",
-    # read-only
-    "autores_bloqueados": "blocked_authors", "ganchos_bloqueados": "blocked_webhooks",
-    "em_sossego": "is_quiet",
-    "total_membros": "member_count", "vistos_desde": "read_receipts_from",
-    "grupo": "group", "fixados": "pins", "modera": "moderates", "pode_publicar": "may_post",
-    "pode_fixar": "may_pin", "pode_todos": "may_mention_all", "pode_ganchos": "may_manage_webhooks",
-    "privados": "private_channels", "grupos": "groups", "grupos_recebido": "groups_received",
-    "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
-    "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
-    "fios_moderados": "moderated_threads", "minhas_anonimas": "own_anonymous_posts",
-    "visitantes": "guests", "total_visitantes": "guest_count",
-    "silencio_oculto": "hidden_mutes",
-    "denuncias": "open_reports", "provas": "kept_reports", "depois": "has_later",
-    "correio": "mail", "resumos_pausados": "summaries_paused",
-    "provedor": "provider",
-    # only in a personal export
-    "vinculo": "linked_identity", "email": "email", "link_email": "mailed_reset_link",
-    "criador_gancho": "created_webhook", "prova": "kept_report",
-    "denuncia": "report", "autor_anonimo": "anonymous_post", "fio_nao_lido": "marked_unread",
-    "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
-    "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
-    "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
-    "salva": "saved_post", "agendada": "scheduled_post",
-    # only in the audit log
-    "lixeira": "trash",
-    "revogar_acessos": "revoke_grants", "revelar": "reveal_asker",
-    "identidade": "identity", "aceitar_convite": "accept_invitation",
-    "criar_espaco": "create_space", "papeis": "set_roles", "espaco_redefinido": "reset_space",
-    "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
-    "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
-    "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin",
-    "robo": "bot", "resolvido": "resolve",
+SETTINGS: Final = ENGLISH_NAMES | {
+    "autores_bloqueados": "blocked_authors", "canais": "restricted_channels", "denuncias": "open_reports",
+    "depois": "has_later", "em_sossego": "is_quiet", "fios_moderados": "moderated_threads",
+    "fixados": "pins", "ganchos_bloqueados": "blocked_webhooks", "grupos": "groups",
+    "grupos_recebido": "groups_received", "importados": "imported",
+    "minhas_anonimas": "own_anonymous_posts", "modera": "moderates", "novos": "new_channels",
+    "pode_fixar": "may_pin", "pode_ganchos": "may_manage_webhooks", "pode_publicar": "may_post",
+    "pode_todos": "may_mention_all", "privados": "private_channels", "provas": "kept_reports",
+    "sem_dono": "ownerless", "total_membros": "member_count", "total_visitantes": "guest_count",
+    "visitantes": "guests",
 }  # fmt: skip
+"""The settings, the audit log's actions, and the keys that the reply of ``settings`` computes."""
 
+_REQUEST_FIELDS: Final = [field for each in OPERATIONS_BY_NAME.values() for _, field in each.fields]
 _TOKEN_FIELDS: Final = {"aparelho": "device", "desde": "issued", "ate": "expires", "este": "current"}
-_ENGLISH_FIRST: Final = frozenset({"user", "message", "users", "channels"})
 _NESTED: Final = frozenset({"recibo", "enquete", "post", "quoted", "question"})
 """The fields whose value is an object. Any other map has users' names or texts as keys."""
 
-
-def english_name(field: Field) -> str:
-    if field.aliases and field.name not in _ENGLISH_FIRST:
-        return field.aliases[0]
-    return FIELDS.get(field.name, field.name)
-
-
-VALUES: Final[dict[str, dict[str, str]]] = {
-    "leitura": {"linearizavel": "linearizable", "local": "local"},
-    "politica": ENGLISH_POLICIES,
-    "criar_canais": {"todos": "all", "sem_anuncios": "no_announcements", "nenhum": "none"},
-    "contato": {"todos": "everybody", "colegas": "classmates", "professores": "teachers"},
-    "finalidade": {"escola": "school", "universidade": "university", "equipe": "team"},
-    "pagina_origem": {"escolhida": "chosen", "detectada": "guessed"},
-    "papel": {"dono": "owner", "moderador": "moderator", "membro": "member"},
-    "denuncia": {"aceita": "upheld", "descartada": "dismissed"},
-    "avisos": {"tudo": "all", "mencoes": "mentions", "nada": "none"},
+VALUES: Final[dict[str, Mapping[str, str]]] = {
+    **{name: rule.values.english for name, rule in RULES.items() if rule.values.english},
+    "leitura": {level.value: level.name.lower() for level in ReadLevel},
     "problema": {problem.value: problem.name.lower() for problem in FilterProblem},
     "erro": {word: code.name.lower() for word, code in CODE_BY_WIRE_NAME.items()},
     "motivo": {word: reason.name.lower() for word, reason in REASON_BY_WIRE_NAME.items()},
     "sobre": {word: subject.name.lower() for word, subject in SUBJECT_BY_WIRE_NAME.items()},
     "ajuste": SETTINGS,
     "campo": SETTINGS
-    | {field.name: english_name(field) for each in OPERATIONS_BY_NAME.values() for _, field in each.fields}
+    | {field.name: field.english for field in _REQUEST_FIELDS}
     | FIELDS
     | {"politica": "policy"},
 }
 """The English values of a field or a setting, by its wire name."""
 
 _WIRE_VALUES: Final = {
-    name: {english: wire for wire, english in reversed(values.items())} for name, values in VALUES.items()
+    name: {english: wire for wire, english in reversed([*values.items()])} for name, values in VALUES.items()
 }
 """The inverse of :data:`VALUES`. Of several wire values with one translation, the first wins."""
+
+_UNKNOWN_TO_SERVERS: Final = {
+    each.english: each.name for each in _REQUEST_FIELDS if each.english not in each.names
+}
+_TABLE_BY_ALIAS: Final = {
+    each.english: each.name for each in _REQUEST_FIELDS if each.name in VALUES.keys() - {"papel"}
+}
 
 
 def _english_value(name: str, value: Any) -> Any:
@@ -155,13 +89,12 @@ def wire_setting(setting: str, value: Any) -> tuple[str, Any]:
 
 def with_wire_names(fields: Mapping[str, Any]) -> dict[str, Any]:
     """Return a request's fields, with the names and values that servers don't know in English translated."""
-    wire = {name: fields[FIELDS[name]] for name in ("leitura", "conferir") if FIELDS[name] in fields} | {
+    wire = {name: fields[english] for english, name in _UNKNOWN_TO_SERVERS.items() if english in fields} | {
         **fields
     }
     setting = str(wire_value("ajuste", fields.get("ajuste") or fields.get("setting")))
-    aliases = {"setting": "ajuste", "policy": "politica", "channel_policy": "criar_canais"}
-    aliases |= {"contact": "contato", "purpose": "finalidade", "valor": setting, "value": setting}
-    return {name: wire_value(aliases.get(name, name), value) for name, value in wire.items()}
+    tables = _TABLE_BY_ALIAS | {"valor": setting, "value": setting}
+    return {name: wire_value(tables.get(name, name), value) for name, value in wire.items()}
 
 
 def with_english_names(fields: Mapping[str, Any]) -> dict[str, Any]:

@@ -6,7 +6,7 @@ from bulletin.core.board.access.guests import invited_channels, space_links_crea
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.identity_provider import AS_MEMBERS
-from bulletin.core.board.settings import GUEST_LINK, INVITE_ONLY, LINK
+from bulletin.core.board.settings import GUEST_LINK, INVITE_ONLY, LINK, POLICY, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
@@ -23,8 +23,6 @@ from bulletin.core.wire.fields import (
     string,
     to_fields,
 )
-
-ENGLISH_POLICIES: Final = {"aberto": "open", "contas": "accounts", "convite": "invite"}
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 _TIME: Final = Real(-1e18, 1e18)
@@ -73,7 +71,7 @@ class About(Reply):
     @property
     def access(self) -> str:
         """The policy in English: ``open``, ``accounts`` or ``invite``."""
-        return ENGLISH_POLICIES.get(self.policy, self.policy)
+        return RULES[POLICY].values.english.get(self.policy, self.policy)
 
 
 @value
@@ -130,7 +128,7 @@ class GroupOpened(Reply):
     """The channel of a group conversation, and whether it already existed."""
 
     channel: Annotated[str, Field("canal channel", validation.name)]
-    existing: Annotated[bool, Field("existente", FLAG)]
+    existing: Annotated[bool, Field("existente", FLAG, english="existing")]
 
 
 @value

@@ -112,7 +112,7 @@ def _token(raw: object, field: str) -> str:
 
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
-_EXISTING: Final = Field("existente", FLAG)
+_EXISTING: Final = Field("existente", FLAG, english="existing")
 MORE: Final = Field("mais more", FLAG)
 _SEQ: Final = Field("seq", _COUNT)
 _NAMES: Final = list_of(validation.name)
@@ -161,10 +161,12 @@ class UserNames(Reply):
     :param administrators: the users that are administrators; sent only to administrators.
     """
 
-    names: Annotated[tuple[str, ...], Field("users lista", _NAMES)]
+    names: Annotated[tuple[str, ...], Field("users lista", _NAMES, english="users")]
     more: Annotated[bool, MORE] = False
-    accounts: Annotated[tuple[str, ...], Field("contas", _NAMES, ())] = ()
-    administrators: Annotated[tuple[str, ...], Field("administradores", _NAMES, ())] = ()
+    accounts: Annotated[tuple[str, ...], Field("contas", _NAMES, (), english="accounts")] = ()
+    administrators: Annotated[
+        tuple[str, ...], Field("administradores", _NAMES, (), english="administrators")
+    ] = ()
 
 
 @value
@@ -180,7 +182,7 @@ class ChannelNames(Reply):
     :param in_trash: whether the channel that the request names is in the trash.
     """
 
-    names: Annotated[tuple[str, ...], Field("channels users lista", _NAMES)]
+    names: Annotated[tuple[str, ...], Field("channels users lista", _NAMES, english="channels")]
     more: Annotated[bool, MORE] = False
     seqs: Annotated[tuple[int | None, ...], Field("seqs", _SEQS, ())] = ()
     titles: Annotated[dict[str, str], Field("titulos titles", _settings, {})] = attrs.Factory(dict)
@@ -201,8 +203,8 @@ class Receipt:
     :param chain: the stream's chain hash after this post, 32 bytes.
     """
 
-    index: Annotated[int, Field("indice", _COUNT)]
-    term: Annotated[int, Field("termo", _COUNT)]
+    index: Annotated[int, Field("indice", _COUNT, english="index")]
+    term: Annotated[int, Field("termo", _COUNT, english="term")]
     chain: Annotated[bytes, Field("hash", Octets(0, 64), pack=bytes.hex)]
 
 
@@ -216,12 +218,15 @@ class Posted(Reply):
 
     id: Annotated[str, Field("id", validation.operation_id)]
     seq: Annotated[int, _SEQ]
-    receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), pack=to_fields)]
+    receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), english="receipt", pack=to_fields)]
     kind: StreamKind = attrs.field(default=StreamKind.CHANNEL, eq=False, repr=False)
     stream: str = attrs.field(default="", eq=False, repr=False)
 
 
-TYPED_FILTER_FIELDS: Final = (("text", Field("filtro", string)), ("problem", Field("problema", string, "")))
+TYPED_FILTER_FIELDS: Final = (
+    ("text", Field("filtro", string, english="filter")),
+    ("problem", Field("problema", string, "", english="problem")),
+)
 
 
 def _read_filter(raw: object, name: str) -> TypedFilter:
@@ -255,9 +260,10 @@ class PublishedPage(Reply):
 
     posts: Annotated[tuple[Published, ...], POSTS]
     more: Annotated[bool, MORE]
-    gone: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
+    gone: Annotated[int, Field("apagado_ate", _COUNT, 0, english="purged_up_to")] = 0
     filters: Annotated[
-        tuple[TypedFilter, ...], Field("filtros", list_of(_read_filter), (), pack=_pack_filters)
+        tuple[TypedFilter, ...],
+        Field("filtros", list_of(_read_filter), (), english="filters", pack=_pack_filters),
     ] = ()
     quoted: Annotated[tuple[Published, ...], Field("quoted", _read_posts, (), pack=_pack_posts)] = ()
     is_incomplete: Annotated[bool, Field("incomplete", FLAG, default=False)] = False
@@ -291,7 +297,7 @@ class FileRead(Reply):
     ``board`` changes with a restore, after which the same file id may stand for other contents.
     """
 
-    name: Annotated[str, Field("nome", _text)]
+    name: Annotated[str, Field("nome", _text, english="name")]
     type: Annotated[str, Field("tipo type", _text, "", always=True)]
     size: Annotated[int, Field("tamanho size", _COUNT)]
     pieces: Annotated[tuple[str | bytes, ...], Field("partes parts", list_of(_piece))]

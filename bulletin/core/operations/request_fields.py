@@ -51,7 +51,7 @@ def number_field(
 
 
 SHARED: Final = Field("compartilhado shared", is_true, default=False)
-CAREFUL: Final = Field("conferir", is_true, default=False)
+CAREFUL: Final = Field("conferir", is_true, english="careful", default=False)
 USER: Final = Field("user", validation.writable_name)
 OPTIONAL_USER: Final = Field("user", validation.name, "")
 CHANNEL: Final = Field("canal channel name", validation.writable_name)
@@ -64,4 +64,4 @@ WHICH: Final = Field("qual which", validation.name, "")
 MINE: Final = Field("meus mine", is_true, default=False)
 KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
 ONLY_HIGHER: Final = Field("so_maior only_higher", is_true, default=False)
-MESSAGE: Final = Field("message content", multiline(validation.new_message))
+MESSAGE: Final = Field("message content", multiline(validation.new_message), english="message")

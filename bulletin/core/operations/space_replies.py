@@ -30,7 +30,7 @@ class SpaceEntered(Reply):
 
     space: Annotated[str, Field("espaco space", validation.name)]
     channels: Annotated[tuple[str, ...], Field("canais channels", _NAMES)]
-    existing: Annotated[bool, Field("existente", FLAG)] = False
+    existing: Annotated[bool, Field("existente", FLAG, english="existing")] = False
     left_out: Annotated[tuple[str, ...], _LEFT_OUT] = ()
 
 

@@ -15,7 +15,6 @@ from bulletin.core.board.identity_provider import (
 )
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.results import Registered
-from bulletin.core.board.setting_rules import one_of
 from bulletin.core.board.settings import DISPLAY_NAME, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
@@ -28,7 +27,7 @@ from bulletin.core.operations.request_fields import OPTIONAL_USER, SHARED, is_tr
 from bulletin.core.operations.table import Credential, Query, Tariff, Write, operation
 from bulletin.core.operations.webhooks import NEW_KEY
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import FLAG, Field, Fields, from_fields, list_of, string
+from bulletin.core.wire.fields import FLAG, Field, Fields, OneOf, from_fields, list_of, string
 
 ID_TOKEN_BYTES_MAX: Final = 32 * KIB
 SECRET_LENGTH_MIN: Final = 32
@@ -57,7 +56,7 @@ def _flag(name: str) -> Field:
 
 _DAYS: Final = number_field("dias days", 1, LOGIN_DAYS_MAX, LOGIN_DAYS_DEFAULT)
 _JOIN_RULE: Final = Field("join_rule", validation.Text(KIB, forbidden=validation.CONTROL_IN_TEXT), "")
-_JOIN_AS: Final = Field("join_as", one_of(AS_MEMBERS, AS_GUESTS).check, "")
+_JOIN_AS: Final = Field("join_as", OneOf((AS_MEMBERS, AS_GUESTS)), "")
 
 
 # Logins

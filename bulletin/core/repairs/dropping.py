@@ -23,21 +23,6 @@ LOG_CUT: Final = "comandos_cortados"
 ROWS_DROPPED: Final = "linhas_descartadas"
 """The actions in the audit log."""
 
-DISPOSABLE: Final[frozenset[str]] = frozenset({
-    settings.READ_POSITION, settings.THREAD_READ, settings.MARKED_UNREAD, settings.FOLLOWING,
-    settings.REACTION, settings.REACTION_TIMES, settings.VOTE, settings.PINNED, *settings.QUESTION_STATE,
-    settings.TOPIC, settings.TOPIC_AUTHOR, settings.BULK_DELETED, settings.LAST_DELETED, settings.STAFF_POSTS,
-    settings.NOTIFY, settings.QUIET_HOURS, settings.PAUSE, settings.PUSH, settings.TRUSTED_DATE,
-    settings.STARRED_CHANNEL, settings.STARRED_CONVERSATION,
-    settings.EMAIL, settings.MAILED_LINK, settings.MAIL_CONFIG, settings.MAIL_ROUND,
-    settings.MAIL_OWED, settings.MAIL_FAILURE, settings.SUMMARIES_PAUSED,
-    settings.SAVED, settings.SCHEDULED,
-})  # fmt: skip
-"""The settings whose loss lets nobody read or do more, and on which no other row depends.
-
-``restricts=False`` is not enough: dropping ``REMOVED``, ``BARRED`` or ``LOGIN_CUTOFF`` opens access.
-"""
-
 _NEW_POSTS: Final = frozenset({posts.PUBLISH, posts.SEND, anonymous_posts.POST_ANONYMOUSLY})
 _MARKS: Final = frozenset({
     marks.REACT, marks.PIN, marks.CAST_VOTE, threads.KEEP_WAITING, read_positions.MARK_READ,
@@ -61,6 +46,11 @@ class Cut:
         return position >= self.start if self.only is None else position in self.only
 
 
+def is_disposable(setting: str) -> bool:
+    """Return whether a setting's rows may be dropped. A damaged row may name a setting that doesn't exist."""
+    return setting in settings.RULES and bool(settings.RULES[setting].disposable)
+
+
 def is_disposable_command(encoded: bytes) -> bool:
     """Return whether a command restricts nobody, and later ones have the same effect after its stand-in.
 
@@ -73,7 +63,7 @@ def is_disposable_command(encoded: bytes) -> bool:
         return False
     if isinstance(payload, SettingChange):
         # Without its removal, a push subscription would go on sending posts to a device.
-        return payload.setting in DISPOSABLE and payload.value is not None
+        return is_disposable(payload.setting) and payload.value is not None
     return COMMAND_RULES[command.kind] in _NEW_POSTS | _MARKS
 
 

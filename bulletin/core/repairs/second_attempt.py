@@ -14,7 +14,6 @@ import attrs
 
 from bulletin.core.board.access.grants import grants_of
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.handlers.logins import GRANTS_REVOKED
 from bulletin.core.board.merges import Merge, merge_values
 from bulletin.core.board.personal_data import Address
 from bulletin.core.board.setting_rules import Key
@@ -28,6 +27,7 @@ from bulletin.core.board.settings import (
     BOT,
     EMAIL,
     ERASED,
+    GRANTS_REVOKED,
     GUEST,
     IDENTITY_OWNER,
     JOIN_LINK,

@@ -26,6 +26,14 @@ Fields = Mapping[str, Any]
 
 _REQUIRED: Final = object()
 
+ADDED_NAMES: Final[dict[str, str]] = {}
+"""The English names that only HTTP and Python know, by wire name. They apply to that name in every reply."""
+
+
+def add_english_name(name: str, english: str) -> None:
+    if name != english and ADDED_NAMES.setdefault(name, english) != english:
+        raise ValueError(f"the field {name!r} is already called {ADDED_NAMES[name]!r}")
+
 
 class Field:
     """The wire format of one attribute of a message.
@@ -37,6 +45,8 @@ class Field:
         refusal.
     :param default: the default for a missing field, which is omitted when encoding. Without a default, the
         field is required.
+    :param english: the name that HTTP documents, if that is not the first alias. Unlike an alias, it is not
+        sent over ZeroMQ.
     :param pack: converts the value to its wire form, if that differs.
     :param number: whether the field holds a number, so that text from a form or query string must be
         converted.
@@ -53,6 +63,7 @@ class Field:
         check: Callable[[Any, str], Any],
         default: Any = _REQUIRED,
         *,
+        english: str = "",
         pack: Callable[[Any], Any] | None = None,
         number: bool = False,
         minimum: int | None = None,
@@ -62,6 +73,9 @@ class Field:
     ) -> None:
         self.names = tuple(names.split(" "))
         self.name, *self.aliases = self.names
+        self.english = english or (self.aliases or self.names)[0]
+        if english:
+            add_english_name(self.name, english)
         self.check = check
         self.default = default
         self.required = default is _REQUIRED

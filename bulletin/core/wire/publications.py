@@ -87,6 +87,10 @@ def _clock(raw: object, field: str) -> int:
     return clock
 
 
+def _is_set(raw: object, _field: str) -> bool:
+    return raw is True
+
+
 def _original_timestamp(raw: object, _field: str) -> object:
     return None if parse_timestamp(raw) is None else raw
 
@@ -122,6 +126,10 @@ def _votes(raw: object, field: str) -> Votes:
     )
 
 
+def _pack_votes(votes: Votes) -> dict[str, list[int]]:
+    return {user: list(choices) for user, choices in votes}
+
+
 _COUNT: Final = Integer(1, CLOCK_MAX)
 _TIME: Final = Real(-1e18, 1e18)
 _CLOCK: Final = Field("clock", _clock)
@@ -129,21 +137,21 @@ _TIMESTAMP: Final = Field("timestamp", _TIME)
 _SIZE: Final = Integer(0, CLOCK_MAX)
 FILE_FIELDS: Final = (
     ("id", Field("id", string)),
-    ("name", Field("nome", string)),
-    ("type", Field("tipo", string, "")),
-    ("size", Field("tamanho", _SIZE)),
-    ("width", Field("largura", _SIZE, 0)),
-    ("height", Field("altura", _SIZE, 0)),
-    ("description", Field("descricao", string, "")),
+    ("name", Field("nome", string, english="name")),
+    ("type", Field("tipo", string, "", english="type")),
+    ("size", Field("tamanho", _SIZE, english="size")),
+    ("width", Field("largura", _SIZE, 0, english="width")),
+    ("height", Field("altura", _SIZE, 0, english="height")),
+    ("description", Field("descricao", string, "", english="description")),
 )
 POLL_FIELDS: Final = (
-    ("question", Field("pergunta", validation.message)),
-    ("options", Field("opcoes", list_of(validation.message), pack=list)),
-    ("multiple", Field("varias", FLAG)),
-    ("counts", Field("contagens", list_of(_SIZE), pack=list)),
-    ("voters", Field("votantes", _SIZE)),
-    ("votes", Field("votos", _votes, pack=lambda votes: {user: list(choices) for user, choices in votes})),
-    ("closed", Field("encerrada", FLAG, default=False)),
+    ("question", Field("pergunta", validation.message, english="question")),
+    ("options", Field("opcoes", list_of(validation.message), english="options", pack=list)),
+    ("multiple", Field("varias", FLAG, english="multiple")),
+    ("counts", Field("contagens", list_of(_SIZE), english="counts", pack=list)),
+    ("voters", Field("votantes", _SIZE, english="voters")),
+    ("votes", Field("votos", _votes, english="votes", pack=_pack_votes)),
+    ("closed", Field("encerrada", FLAG, english="closed", default=False)),
 )
 
 
@@ -200,39 +208,45 @@ class Published:
     user: str
     message: Annotated[str | None, Field("message", validation.message, None)]
     timestamp: Annotated[float, _TIMESTAMP]
-    sent: Annotated[int | float | str | None, Field("enviado", _original_timestamp, None)]
+    sent: Annotated[int | float | str | None, Field("enviado", _original_timestamp, None, english="sent")]
     clock: Annotated[int, _CLOCK]
-    received: Annotated[float, Field("recebido", _TIME)]
-    uncertainty: Annotated[float | None, Field("incerteza", _TIME, None, always=True)]
+    received: Annotated[float, Field("recebido", _TIME, english="received")]
+    uncertainty: Annotated[float | None, Field("incerteza", _TIME, None, english="uncertainty", always=True)]
     edited: Annotated[float | None, Field("editada edited", _TIME, None)] = None
-    deleted: Annotated[bool, Field("removida deleted", lambda raw, _: raw is True, default=False)] = False
-    reply: Annotated[int, Field("responde", _COUNT, 0)] = 0
+    deleted: Annotated[bool, Field("removida deleted", _is_set, default=False)] = False
+    reply: Annotated[int, Field("responde", _COUNT, 0, english="reply")] = 0
     files: Annotated[
         tuple[File, ...],
-        Field("arquivos", list_of(_file), (), pack=lambda files: list(map(_pack_file, files))),
+        Field(
+            "arquivos", list_of(_file), (), english="files", pack=lambda files: list(map(_pack_file, files))
+        ),
     ] = ()
-    reactions: Annotated[Reactions, Field("reacoes", _reactions, (), pack=dict)] = ()
-    may_mention_all: Annotated[bool, Field("todos", lambda raw, _: raw is True, default=False)] = False
-    bot: Annotated[bool, Field("bot", lambda raw, _: raw is True, default=False)] = False
-    by_administrator: Annotated[
-        bool, Field("administrador administrator", lambda raw, _: raw is True, default=False)
-    ] = False
+    reactions: Annotated[Reactions, Field("reacoes", _reactions, (), english="reactions", pack=dict)] = ()
+    may_mention_all: Annotated[bool, Field("todos", _is_set, english="may_mention_all", default=False)] = (
+        False
+    )
+    bot: Annotated[bool, Field("bot", _is_set, default=False)] = False
+    by_administrator: Annotated[bool, Field("administrador administrator", _is_set, default=False)] = False
     mentions: Annotated[
-        tuple[str, ...] | None, Field("mencoes", list_of(validation.name), None, pack=list)
+        tuple[str, ...] | None,
+        Field("mencoes", list_of(validation.name), None, english="mentions", pack=list),
     ] = None
-    imported: Annotated[bool, Field("importada imported", lambda raw, _: raw is True, default=False)] = False
+    imported: Annotated[bool, Field("importada imported", _is_set, default=False)] = False
     thread: Annotated[int, Field("fio thread", _COUNT, 0)] = 0
-    resolved: Annotated[bool, Field("resolvido resolved", lambda raw, _: raw is True, default=False)] = False
+    resolved: Annotated[bool, Field("resolvido resolved", _is_set, default=False)] = False
     poll: Annotated[
-        Poll | None, Field("enquete", _poll, None, pack=lambda poll: to_fields(poll, POLL_FIELDS))
+        Poll | None,
+        Field("enquete", _poll, None, english="poll", pack=lambda poll: to_fields(poll, POLL_FIELDS)),
     ] = None
     reaction_counts: Annotated[
-        ReactionCounts, Field("contagens_reacoes", _reaction_counts, (), pack=dict)
+        ReactionCounts, Field("contagens_reacoes", _reaction_counts, (), english="reaction_counts", pack=dict)
     ] = ()
-    owner: Annotated[str, Field("dono", validation.name, "")] = ""
-    bulk_deleted: Annotated[bool, Field("em_massa", FLAG, default=False)] = False
-    corrected_time: Annotated[float | None, Field("hora_corrigida", _TIME, None)] = None
-    reply_mention: Annotated[str, Field("mencao_resposta", string, "")] = ""
+    owner: Annotated[str, Field("dono", validation.name, "", english="owner")] = ""
+    bulk_deleted: Annotated[bool, Field("em_massa", FLAG, english="bulk_deleted", default=False)] = False
+    corrected_time: Annotated[
+        float | None, Field("hora_corrigida", _TIME, None, english="corrected_time")
+    ] = None
+    reply_mention: Annotated[str, Field("mencao_resposta", string, "", english="reply_mention")] = ""
     accepted: Annotated[int, Field("aceita accepted", _COUNT, 0)] = 0
     anonymous: Annotated[bool, Field("anonima anonymous", FLAG, default=False)] = False
     unreadable: Annotated[bool, Field("ilegivel unreadable", FLAG, default=False)] = False
@@ -313,7 +327,7 @@ class ChangeNotice:
     timestamp: Annotated[float, _TIMESTAMP]
     settings: Annotated[tuple[str, ...], Field("settings", list_of(validation.name), ())] = ()
     people: Annotated[tuple[str, ...], Field("people", list_of(validation.name), ())] = ()
-    board: Annotated[bool, Field("board", lambda raw, _: raw is True, default=False)] = False
+    board: Annotated[bool, Field("board", _is_set, default=False)] = False
 
     @property
     def is_wake_up(self) -> bool:

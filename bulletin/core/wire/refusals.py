@@ -19,6 +19,12 @@ from bulletin.core.wire.fields import FLAG
 ERROR: Final = "erro"
 """The ``status`` of an error reply."""
 
+REFUSAL_NAMES: Final = {
+    "erro": "error", "definitivo": "definite", "tente_em": "retry_after", "campo": "field", "motivo": "reason",
+    "sobre": "subject", "cabem": "fits", "parecido": "similar", "espaco": "space",
+}  # fmt: skip
+"""The English names of the fields that `fields_of_refusal` writes."""
+
 
 def fields_of_refusal(header: Header, refusal: Refusal, message: str) -> dict[str, Any]:
     """Return the inner map of an error reply, without clock and timestamp.

@@ -14,7 +14,7 @@ from bulletin.core.board.model import File, Poll, Post
 from bulletin.core.board.reading.search import TypedFilter
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.text.validation import CONTROL, Text
-from bulletin.core.operations.english import SETTINGS, VALUES, english_name
+from bulletin.core.operations.english import SETTINGS, VALUES
 from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.push import Subscription
 from bulletin.core.operations.replies import TYPED_FILTER_FIELDS
@@ -78,7 +78,7 @@ def text_constraints(field: Field) -> Json:
 
 def documentation(cls: type, fields: Schema) -> tuple[str, dict[str, str]]:
     """Return a class's first paragraph and its attributes' descriptions, in Markdown with English names."""
-    names = {attribute: english_name(field) for attribute, field in fields}
+    names = {attribute: field.english for attribute, field in fields}
 
     def convert(text: str) -> str:
         text = _CODE_REFERENCE.sub("", " ".join(text.split())).replace("None", "omitted")
@@ -102,7 +102,7 @@ class Schemas:
         required = [field for _, field in fields if field.required and (has_password or field.name != "user")]
         properties = self._properties(cls, fields)
         for _, field in fields:
-            schema = properties[english_name(field)]
+            schema = properties[field.english]
             if field.name == "ajuste":
                 schema["enum"] = [SETTINGS[name] for name, rule in RULES.items() if rule.is_settable]
             elif field.name in VALUES:
@@ -111,7 +111,7 @@ class Schemas:
                 schema["minimum"] = field.minimum
             elif schema.get("type") == "string" and "enum" not in schema:
                 schema |= text_constraints(field) | ({"minLength": 1} if field in required else {})
-        return object_schema(properties, *map(english_name, required))
+        return object_schema(properties, *(field.english for field in required))
 
     def of_type(self, kind: Any) -> Json:
         origin, arguments = get_origin(kind), get_args(kind)
@@ -137,7 +137,7 @@ class Schemas:
         if cls.__name__ not in self.components:
             fields = wire_fields(cls)
             extra, required = _UNDECLARED.get(cls, ({}, ()))
-            sent = (english_name(field) for _, field in fields if field.always)
+            sent = (field.english for _, field in fields if field.always)
             schema = object_schema(extra | self._properties(cls, fields), *required, *sent)
             self.components[cls.__name__] = schema | {"description": documentation(cls, fields)[0]}
         return {"$ref": f"#/components/schemas/{cls.__name__}"}
@@ -145,7 +145,7 @@ class Schemas:
     def _properties(self, cls: type, fields: Schema) -> Json:
         texts = documentation(cls, fields)[1]
         return {
-            english_name(field): self.of_type(wire_type(cls, attribute, field))
+            field.english: self.of_type(wire_type(cls, attribute, field))
             | ({"description": texts[attribute]} if attribute in texts else {})
             for attribute, field in fields
         }

@@ -6,7 +6,7 @@ from typing import Final
 from bulletin.core.board.failures import CommandFailed, CommandFailure, format_position
 from bulletin.core.errors import N_
 from bulletin.core.repairs.command_names import summarise_command
-from bulletin.core.repairs.dropping import DISPOSABLE
+from bulletin.core.repairs.dropping import is_disposable
 from bulletin.core.store.records import RowUnreadable
 from bulletin.i18n import UserError
 
@@ -36,7 +36,7 @@ class StoppedByBug(UserError):
 
     def __init__(self, place: Path | str, bug: Bug) -> None:
         if isinstance(bug, RowUnreadable):
-            template = _DISPOSABLE_ROW if bug.setting in DISPOSABLE else _ESSENTIAL_ROW
+            template = _DISPOSABLE_ROW if is_disposable(bug.setting) else _ESSENTIAL_ROW
             super().__init__(template, place=place, row=bug.name, cause=bug.cause)
         else:
             position = format_position(bug.position)

@@ -32,7 +32,7 @@ from bulletin.core.board.settings import TRASHED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry
-from bulletin.core.repairs.dropping import DISPOSABLE, Cut, audit_cut, audit_dropped_rows
+from bulletin.core.repairs.dropping import Cut, audit_cut, audit_dropped_rows, is_disposable
 from bulletin.core.repairs.later_board import LaterBoard
 from bulletin.core.repairs.merge_report import MergeReport
 from bulletin.core.repairs.merging import merge_later_board
@@ -70,7 +70,7 @@ class Repairs:
         """
         rows = [*find_unreadable_rows(tables)] if self.drop_rows else []
         for row in rows:
-            if row.setting not in DISPOSABLE or {row.name, row.setting}.isdisjoint(self.drop_rows):
+            if not is_disposable(row.setting) or {row.name, row.setting}.isdisjoint(self.drop_rows):
                 raise row
         return rows
 

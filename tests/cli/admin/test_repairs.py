@@ -37,7 +37,7 @@ from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code
 from bulletin.core.log.interface import position_of
 from bulletin.core.log.membership import Membership
-from bulletin.core.repairs.dropping import DISPOSABLE, LOG_CUT, ROWS_DROPPED
+from bulletin.core.repairs.dropping import LOG_CUT, ROWS_DROPPED, is_disposable
 from bulletin.core.repairs.merging import BACKUP_MERGED
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import decode_post, encode_row
@@ -350,7 +350,7 @@ class UnreadableRowTests(RepairTestCase):
         self.assertEqual(result["dropped_rows"], ["topico/geral/"])
 
     async def test_a_row_that_restricts_access_is_never_dropped(self):
-        self.assertEqual(DISPOSABLE & {*RESTRICTING, REMOVED, BARRED, LOGIN_CUTOFF}, set())
+        self.assertEqual([*filter(is_disposable, (*RESTRICTING, REMOVED, BARRED, LOGIN_CUTOFF))], [])
         self.store("removido\ngeral\n", {"a": 1})
         await self.admin(1, "rescue", "--yes", "--drop-row", "removido/geral/")
         self.assertIn("removido/geral/", self.output)

@@ -6,7 +6,6 @@ import attrs
 
 from bulletin.core.errors import Refusal
 from bulletin.core.operations import request_codec
-from bulletin.core.operations.english import english_name
 from bulletin.core.operations.replies import Posted
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.roles.web.json_schemas import wire_type
@@ -65,16 +64,16 @@ def every_field():
         if (name := operation.names[1]) == "hook":
             continue  # It has its own path and format.
         valid = {
-            english_name(field): next((each for each in SAMPLES if accepts(field, each)), None)
+            field.english: next((each for each in SAMPLES if accepts(field, each)), None)
             for _, field in operation.fields
             if field.required
         } | FURTHER_FIELDS.get(name, {})
         for attribute, field in operation.fields:
-            if (name, english_name(field)) == ("schedule", "anonymous"):
+            if (name, field.english) == ("schedule", "anonymous"):
                 continue  # It exists only to be refused.
             if (key := (field, name in FURTHER_FIELDS and name)) not in seen:
                 seen.add(key)
-                yield name, valid, english_name(field), wire_type(operation.request, attribute, field)
+                yield name, valid, field.english, wire_type(operation.request, attribute, field)
 
 
 class EveryFieldTests(WebTestCase):

@@ -19,7 +19,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.email_addresses import forbid_resets
 from bulletin.core.board.interruptions import stop_posts_of
 from bulletin.core.board.results import Extended
-from bulletin.core.board.settings import EMAIL, TERMINAL_TOKEN, TOKEN
+from bulletin.core.board.settings import EMAIL, GRANTS_REVOKED, TERMINAL_TOKEN, TOKEN
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -30,7 +30,6 @@ plus its interval between extensions."""
 
 SHARED_LOGIN_SECONDS_MAX: Final = 12 * 3600
 
-GRANTS_REVOKED: Final = "revogar_acessos"
 """The audit log's action, whose value is the number of revoked grants."""
 
 _SECONDS_PER_DAY: Final = 86_400.0

@@ -19,7 +19,7 @@ from bulletin.core.board.handlers.uploads import release_held_files
 from bulletin.core.board.results import Routed
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_values import StoredReport
-from bulletin.core.board.settings import DELETED, EVIDENCE_DAYS, REPORT
+from bulletin.core.board.settings import DELETED, DISMISSED, EVIDENCE_DAYS, REPORT, UPHELD
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.subjects.audit import STAFFING
 from bulletin.core.board.subjects.reports import KeptReport, OpenReport
@@ -139,7 +139,7 @@ def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict)
     # An accused administrator would learn of the report from the audit log.
     is_secret = any(map(settings.users.is_administrator, report.accused.names))
     if actor.revision >= Gate.CLOSED_REPORTS_AUDITED and not is_secret:
-        outcome = "aceita" if verdict.deletes else "descartada"
+        outcome = UPHELD if verdict.deletes else DISMISSED
         logged = outcome if actor.revision >= Gate.AUDIT_NAMES_OUTCOMES else True
         # A command has one entry in each section, and the deletion has taken the usual one.
         audit(settings, actor, REPORT, named_channel(board, report), "", logged, section=STAFFING)
