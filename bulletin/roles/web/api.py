@@ -2,8 +2,8 @@
 
 import re
 from collections.abc import Callable, Container, Sequence
-from functools import partial
-from typing import Any, Final
+from functools import cache, partial
+from typing import Any, Final, get_args, get_origin
 from urllib.parse import parse_qsl
 
 import attrs
@@ -14,17 +14,11 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, MESSAGE_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.operations import files, replies, request_codec
 from bulletin.core.operations.basics import Login, PasswordLogin
-from bulletin.core.operations.directory import FindPeople
 from bulletin.core.operations.english import with_wire_names
 from bulletin.core.operations.files import Upload
-from bulletin.core.operations.logins import EndLogins, LoginExtended
-from bulletin.core.operations.people import OpenGroup
-from bulletin.core.operations.polls import CastVote, CreatePoll
-from bulletin.core.operations.removal import PreviewRemoval
-from bulletin.core.operations.settings import SetSetting
-from bulletin.core.operations.spaces import CreateSpace, ListSpaces, SetRoles
+from bulletin.core.operations.logins import LoginExtended
 from bulletin.core.operations.sso import SsoLogin, SsoResult
-from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.roles.web.charsets import mend_post, request_encoding
 from bulletin.roles.web.cookies import (
@@ -37,6 +31,7 @@ from bulletin.roles.web.cookies import (
 )
 from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.json_schemas import wire_type
 from bulletin.runtime.text_input import HTTP_POSTS, NARROW, has_invalid_bytes, normalize_text
 
 _FORM_START: Final = re.compile(r"[\w.-]+=")
@@ -54,21 +49,6 @@ _DEVICE_KEY: Final = re.compile("[0-9a-f]{1,64}")
 """A damaged cookie must not make the login invalid."""
 
 _ANY_RESULT: Final[Any] = replies.Result
-
-_ROLE_LISTS: Final = ("donos", "owners", "moderadores", "moderators", "membros", "members")
-_LIST_FIELDS: Final = {
-    CreatePoll.operation: ("opcoes", "options"),
-    CastVote.operation: ("opcoes", "options"),
-    EndLogins.operation: ("manter", "keep"),
-    FindPeople.operation: ("nomes", "names"),
-    ListSpaces.operation: ("nomes", "names"),
-    CreateSpace.operation: _ROLE_LISTS,
-    SetRoles.operation: (*_ROLE_LISTS, "remover", "remove"),
-    OpenGroup.operation: ("membros", "members"),
-    PreviewRemoval.operation: ("membros", "members"),
-    SetSetting.operation: ("manter_visitantes", "keep_guests"),
-}
-"""The names of the field that a form repeats for each item of a list."""
 
 SECRET_FIELDS: Final = frozenset({"ficha", "token"})
 """These fields are ignored in a query string, because URLs end up in logs and browser histories."""
@@ -129,16 +109,30 @@ def query_fields(request: StreamingRequest) -> list[tuple[str, str]]:
     return parse_form(request.uri.partition(b"?")[2].decode())
 
 
+@cache
+def _field_types(operation: Operation) -> dict[str, Any]:
+    """Return the type of each of an operation's fields, by all its names."""
+    return {
+        name: wire_type(operation.request, attribute, field)
+        for attribute, field in operation.fields
+        for name in field.names
+    }
+
+
 def _convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
-    """Convert the texts of a form to the integers and lists that the operation expects. A list omits empty items."""
-    operation = OPERATIONS_BY_NAME[name]
-    lists = _LIST_FIELDS.get(operation, ())
-    numbers = operation.numbers.union(lists if operation is CastVote.operation else ())
+    """Convert the texts of a form to the integers and lists that the operation expects.
+
+    A form repeats a list's field for each item. Empty items are omitted, unless the list has a fixed length.
+    """
+    types = _field_types(OPERATIONS_BY_NAME[name])
     fields: dict[str, Any] = {}
     for field, text in pairs:
-        value = int(number[1]) if field in numbers and (number := _WHOLE_NUMBER.fullmatch(text)) else text
-        if field in lists:
-            fields.setdefault(field, []).extend([value] if text else [])
+        kind = types.get(field)
+        items = get_args(kind) if get_origin(kind) is tuple else ()
+        is_number = kind in (int, float) or int in items
+        value = int(number[1]) if is_number and (number := _WHOLE_NUMBER.fullmatch(text)) else text
+        if items:
+            fields.setdefault(field, []).extend([value] if text or ... not in items else [])
         else:
             fields[field] = value
     return fields

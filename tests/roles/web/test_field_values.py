@@ -1,5 +1,6 @@
 """Over HTTP, every value of every field is understood, refused, or listed in ``ignored``."""
 
+from typing import get_args, get_origin
 from urllib.parse import urlencode
 
 import attrs
@@ -24,6 +25,9 @@ WRONG_VALUES = (True, 7, 1.5, "seven", [[7]], {"seven": 7})
 SAMPLES = ("geral", 1, ["a", "b"], [1], [], "0" * 32, "bib_" + "k" * 32, "👍", "a@example.org", "invite")
 """A required field gets the first of these that it accepts."""
 
+LISTS = {(str, ...): ["a", "b"], (int, ...): [1, 2], (str, str, str): ["a", "", "b"]}
+"""An example of each type of list that a form can express."""
+
 FURTHER_FIELDS = {
     "history": {"channel": "geral"},
     "edit": {"channel": "geral"},
@@ -36,6 +40,7 @@ FURTHER_FIELDS = {
     "login": {"password": "a password"},
     "set": {"setting": "title", "channel": "geral", "value": "Geral"},
     "preview_contact": {"contact": "teachers"},
+    "create_link": {"kind": "invite", "guest": True, "channels": ["geral"]},
     "setup": {"policy": "open"},
     "upload": {"data": "eA=="},
 }
@@ -102,6 +107,30 @@ class EveryFieldTests(WebTestCase):
             for value in NO_FLAGS:
                 self.assertEqual(self.outcome(*case, value), "refused", (case, value))
             self.assertEqual(self.outcome(*case, ""), self.outcome(*case, None), case)
+
+    def test_form_repeats_the_field_of_any_list(self):
+        lists = [
+            (*case, items)
+            for *case, kind in every_field()
+            if get_origin(kind) is tuple and (items := LISTS.get(get_args(kind)))
+        ]
+        self.assertGreater(len(lists), 15)
+        for operation, valid, field, items in lists:
+            fields = (
+                valid | {field: items} | ({"setting": "private", "value": True} if operation == "set" else {})
+            )
+            self.assertNotIn(self.outcome(operation, fields, field, items), ("refused", "ignored"), fields)
+            as_json = self.board.seen[-1].request
+            response = self.request(f"/api/{operation}", body=urlencode(fields, doseq=True).encode())
+            self.assertEqual(response.status, 200, (operation, fields, response.body))
+            self.assertEqual(self.board.seen[-1].request, as_json)
+
+    def test_form_has_a_number_wherever_json_has(self):
+        for operation, valid, field, kind in every_field():
+            if kind in (int, float):
+                form = urlencode(valid | {field: 1}, doseq=True).encode()
+                reason = self.request(f"/api/{operation}", body=form).json.get("reason")
+                self.assertNotEqual(reason, "wrong_type", (operation, field))
 
     def test_refusal_names_a_field_as_it_was_sent(self):
         post = {"user": "ana", "channel": "geral", "message": "oi"}
