@@ -64,9 +64,13 @@ _WIRE_VALUES: Final = {
 _UNKNOWN_TO_SERVERS: Final = {
     each.english: each.name for each in _REQUEST_FIELDS if each.english not in each.names
 }
-_TABLE_BY_ALIAS: Final = {
-    each.english: each.name for each in _REQUEST_FIELDS if each.name in VALUES.keys() - {"papel"}
-}
+_TABLE_BY_ALIAS: Final = {each.english: each.name for each in _REQUEST_FIELDS if each.name in VALUES}
+
+
+def documented_name(name: str) -> str:
+    """Return the name that HTTP documents for a request's field, if all operations agree on it."""
+    names = {field.english for field in _REQUEST_FIELDS if field.name == name}
+    return names.pop() if len(names) == 1 else name
 
 
 def _english_value(name: str, value: Any) -> Any:

@@ -10,7 +10,7 @@ from twisted.web.server import Request
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import N_, Code, Reason, Refusal
-from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES, with_english_names
+from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES, documented_name, with_english_names
 from bulletin.core.wire import refusals
 from bulletin.core.wire.envelope import UNREADABLE_OPERATION, Dialect, Encoding, Header
 from bulletin.i18n import Language
@@ -56,15 +56,6 @@ _BODY_ERROR_MESSAGES: Final = {
         "The request is not in UTF-8. Save the JSON in a file as UTF-8, and send that: curl -d @FILE"
     ),
 }
-_DOCUMENTED_FIELD_NAMES: Final = {
-    "canal": "channel",
-    "receptor": "dst",
-    "ajuste": "setting",
-    "texto": "text",
-    "leitura": "consistency",
-    "conferir": "careful",
-}
-"""Maps the field names used in refusals to the names that the HTTP API documents."""
 
 
 @attrs.frozen
@@ -233,7 +224,7 @@ def refusal_response(
     if refusal.code is Code.MALFORMED and refusal.reason in _BODY_ERROR_MESSAGES:
         message = language.translate(_BODY_ERROR_MESSAGES[refusal.reason])
     elif refusal.code is not Code.UNSPECIFIED or not message:  # otherwise keep a newer server's message
-        field = _DOCUMENTED_FIELD_NAMES.get(refusal.field or "", refusal.field)
+        field = refusal.field and documented_name(refusal.field)
         message = language.translate_refusal(attrs.evolve(refusal, field=field))
     status = http_status(refusal)
     headers = {"WWW-Authenticate": "Bearer"} if status == 401 else {}

@@ -5,6 +5,7 @@ from urllib.parse import urlencode
 
 import attrs
 
+from bulletin.core.board.settings import RULES
 from bulletin.core.errors import Refusal
 from bulletin.core.operations import request_codec
 from bulletin.core.operations.replies import Posted
@@ -137,6 +138,16 @@ class EveryFieldTests(WebTestCase):
         for operation, field in ("publish", "careful"), ("history", "consistency"):
             response = self.request(f"/api/{operation}", body=post | {field: "maybe"})
             self.assertIn(field, response.json["message"])
+
+    def test_missing_field_has_its_documented_name(self):
+        response = self.request("/api/create_link", body={"key": "k" * 22})
+        self.assertIn("field kind ", response.json["message"])
+
+    def test_every_documented_word_is_accepted(self):
+        for operation, valid, field, _ in every_field():
+            wire_name = next(f.name for _, f in OPERATIONS_BY_NAME[operation].fields if f.english == field)
+            for word in RULES[wire_name].values.english.values() if wire_name in RULES else ():
+                self.assertNotEqual(self.outcome(operation, valid, field, word), "refused", (operation, word))
 
     def test_value_of_a_wrong_type_is_refused_or_listed(self):
         for *case, kind in every_field():
