@@ -17,6 +17,7 @@ from tests.core.server.push.push_case import KEYS, PAGE, SERVICE
 from tests.generated.board import OPERATOR, PASSWORD
 from tests.support.id_tokens import ISSUER, PROVIDER
 from tests.support.mail_gateway import REJECTED
+from tests.support.preferences import PREFERENCES
 
 DAY = 86_400
 QUESTION, ANSWER, POLL = 1, 2, 3
@@ -193,6 +194,14 @@ def own_settings(board):
     board.do("bia", "left_posts")
     board.set("bia", "canal_favorito", which="geral")
     board.set("bia", "conversa_favorita", which="davi")
+
+
+@scene
+def other_preferences(board):
+    shown = {request.fields.get("setting") for request in board.succeeded}
+    for name, fields in PREFERENCES.items():
+        if name not in shown:
+            board.set("bia", name, **fields)
 
 
 @scene

@@ -10,6 +10,7 @@ from bulletin.core.server.reading import contact_queries
 from tests.core.server.access.school_case import SchoolCase, write
 from tests.generated.board import OPERATOR, PASSWORD
 from tests.generated.script import key
+from tests.support.preferences import PREFERENCES
 
 RESTRICTED, NEEDS_TEACHER = Reason.CONTACT_RESTRICTED.word, Reason.NEEDS_TEACHER.word
 TEACHERS_ONLY = Reason.TEACHERS_ONLY.word
@@ -94,7 +95,9 @@ class ClassificationTests(SynchronousTestCase):
         }
         tried = CONVERSATION_WRITES + CHANNEL_WRITES + ENROLMENT_WRITES
         classified = {each.fields.get("setting", each.operation) for each in tried}
-        self.assertEqual(classified.union(*map(str.split, OTHER_WRITES.values())), operations | settings)
+        self.assertEqual(
+            classified.union(PREFERENCES, *map(str.split, OTHER_WRITES.values())), operations | settings
+        )
 
 
 class EarlierConversationTests(SchoolCase):

@@ -6,12 +6,14 @@ from typing import Any, NamedTuple
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.setting_rules import Writer
 from bulletin.core.board.settings import RULES
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, WRITE_NAMES
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.push_case import KEYS, SERVICE, ScriptedGateway
 from tests.support.id_tokens import ISSUER, PROVIDER
 from tests.support.memory_cluster import MemoryCluster
+from tests.support.preferences import PREFERENCES
 
 CHANNEL, SPACE, JOIN_KEY = "sala", "turma", "j" * 22
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
@@ -350,6 +352,13 @@ TABLE = (
     setting("conversa_favorita", True, named(PEOPLE), which="bystander"),
     setting("sossego", "22:00-07:00 UTC", named(PEOPLE)),
     setting("pausa", 3600, named(PEOPLE)),
+    *(
+        setting(
+            name, allowed=named(PEOPLE) if RULES[name].writer is Writer.NAME else allow(ACCOUNTS), **fields
+        )
+        for name, fields in PREFERENCES.items()
+        if name not in ("avisos", "canal_favorito", "sossego", "pausa")  # These have their rows above.
+    ),
     setting("apelido", "Outra Pessoa", named(PEOPLE - {"muted_everywhere"})),
     setting("apelido", None, ADMINISTER, which="bystander"),
     setting("nome", "Turma 5", ADMINISTER),
@@ -441,6 +450,7 @@ OPEN_TO_GUESTS = {
     *("message", "group", "lido", "avisos", "bloqueado", "conversa_silenciada", "sossego", "pausa"),
     *("save", "remind", "saved", "schedule", "later"),
     *("apelido", "ficha", "topico", "canal_favorito", "conversa_favorita", "mark_read"),
+    *PREFERENCES,
 }
 """The operations and settings that a guest may use. Before you add one, limit its reply to what a guest sees."""
 
