@@ -56,6 +56,9 @@ VALUES: Final[dict[str, Mapping[str, str]]] = {
 }
 """The English values of a field or a setting, by its wire name."""
 
+CHOICES: Final = {name for name in VALUES if name not in RULES or RULES[name].values.words}
+"""The fields that take one of these values. Another field may share its name with an audited setting."""
+
 _WIRE_VALUES: Final = {
     name: {english: wire for wire, english in reversed([*values.items()])} for name, values in VALUES.items()
 }
@@ -64,7 +67,7 @@ _WIRE_VALUES: Final = {
 _UNKNOWN_TO_SERVERS: Final = {
     each.english: each.name for each in _REQUEST_FIELDS if each.english not in each.names
 }
-_TABLE_BY_ALIAS: Final = {each.english: each.name for each in _REQUEST_FIELDS if each.name in VALUES}
+_TABLE_BY_ALIAS: Final = {each.english: each.name for each in _REQUEST_FIELDS if each.name in CHOICES}
 
 
 def documented_name(name: str) -> str:

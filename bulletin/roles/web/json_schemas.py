@@ -14,7 +14,7 @@ from bulletin.core.board.model import File, Poll, Post
 from bulletin.core.board.reading.search import TypedFilter
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.text.validation import CONTROL, Text
-from bulletin.core.operations.english import SETTINGS, VALUES
+from bulletin.core.operations.english import CHOICES, SETTINGS, VALUES
 from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.push import Subscription
 from bulletin.core.operations.replies import TYPED_FILTER_FIELDS
@@ -105,7 +105,7 @@ class Schemas:
             schema = properties[field.english]
             if field.name == "ajuste":
                 schema["enum"] = [SETTINGS[name] for name, rule in RULES.items() if rule.is_settable]
-            elif field.name in VALUES:
+            elif field.name in CHOICES:
                 schema |= choice_of(field.name)
             elif field.minimum is not None:
                 schema["minimum"] = field.minimum

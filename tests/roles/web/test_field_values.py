@@ -5,12 +5,11 @@ from urllib.parse import urlencode
 
 import attrs
 
-from bulletin.core.board.settings import RULES
 from bulletin.core.errors import Refusal
 from bulletin.core.operations import request_codec
 from bulletin.core.operations.replies import Posted
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
-from bulletin.roles.web.json_schemas import wire_type
+from bulletin.roles.web.json_schemas import Schemas, wire_type
 from tests.core.operations.sample_replies import RESULTS
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import FakeBoard
@@ -41,7 +40,6 @@ FURTHER_FIELDS = {
     "login": {"password": "a password"},
     "set": {"setting": "title", "channel": "geral", "value": "Geral"},
     "preview_contact": {"contact": "teachers"},
-    "create_link": {"kind": "invite", "guest": True, "channels": ["geral"]},
     "setup": {"policy": "open"},
     "upload": {"data": "eA=="},
 }
@@ -116,10 +114,9 @@ class EveryFieldTests(WebTestCase):
             if get_origin(kind) is tuple and (items := LISTS.get(get_args(kind)))
         ]
         self.assertGreater(len(lists), 15)
+        needed = {"set": {"setting": "private", "value": True}, "create_link": {"guest": True}}
         for operation, valid, field, items in lists:
-            fields = (
-                valid | {field: items} | ({"setting": "private", "value": True} if operation == "set" else {})
-            )
+            fields = valid | needed.get(operation, {}) | {field: items}
             self.assertNotIn(self.outcome(operation, fields, field, items), ("refused", "ignored"), fields)
             as_json = self.board.seen[-1].request
             response = self.request(f"/api/{operation}", body=urlencode(fields, doseq=True).encode())
@@ -144,10 +141,15 @@ class EveryFieldTests(WebTestCase):
         self.assertIn("field kind ", response.json["message"])
 
     def test_every_documented_word_is_accepted(self):
-        for operation, valid, field, _ in every_field():
-            wire_name = next(f.name for _, f in OPERATIONS_BY_NAME[operation].fields if f.english == field)
-            for word in RULES[wire_name].values.english.values() if wire_name in RULES else ():
-                self.assertNotEqual(self.outcome(operation, valid, field, word), "refused", (operation, word))
+        for name, valid, field, _ in every_field():
+            operation = OPERATIONS_BY_NAME[name]
+            schema = Schemas().of_request(operation.request, operation.fields)["properties"][field]
+            for word in (
+                schema.get("enum", ()) if field not in ("setting", "kind") else ()
+            ):  # They need more fields.
+                self.assertNotEqual(self.outcome(name, valid, field, word), "refused", (name, field, word))
+        report = OPERATIONS_BY_NAME["close_report"]
+        self.assertNotIn("enum", Schemas().of_request(report.request, report.fields)["properties"]["report"])
 
     def test_value_of_a_wrong_type_is_refused_or_listed(self):
         for *case, kind in every_field():
