@@ -151,7 +151,9 @@ def run(large: LargeBoard, listeners: int, rounds: int) -> dict[str, str]:
         "a private channel is deleted": [draft_change("removido", "course1", "", True)],
     }
     for name, drafts in polls.items():
-        query = ListChanges(LEVEL, "", f"board:{large.index}", tokens, caches_people=True, attention=True)
+        query = ListChanges(
+            LEVEL, cursor=f"board:{large.index}", listeners=tokens, caches_people=True, attention=True
+        )
         for draft in drafts:
             large.write(member, draft)
         results[f"feed: {name}"] = measure(partial(large.poll, large.request(member, query)), rounds)
@@ -161,7 +163,7 @@ def run(large: LargeBoard, listeners: int, rounds: int) -> dict[str, str]:
         "a page of people": ListPeople(LEVEL),
         "channels": ListChannels(LEVEL, mine=True),
         "all channels": ListChannels(LEVEL),
-        "settings": ShowSettings(LEVEL, "", "", mine=True),
+        "settings": ShowSettings(LEVEL, mine=True),
     }
     for who, user in ("member", member), ("visitor", large.visitors[0]), ("student", large.students[0]):
         for name, each in queries.items():

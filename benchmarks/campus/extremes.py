@@ -55,7 +55,7 @@ class ExtremesFiller(CampusFiller):
         self._revision, self._clock = REVISION_OF_LEVEL[self.board.level], self.board.applied_state().clock
         self._ids, self._time = count(self._clock), time.time() - 3600
         self._people = population.enrolled(population.semesters)
-        self._send(SetSetting("", settings.POLICY, "", "", None))  # `finish` closes the board again
+        self._send(SetSetting(user="", what=settings.POLICY, value=None))  # `finish` closes the board again
 
     def add_subscriptions(self, origin: str) -> None:
         """Give everybody a device at this push service, and a notification level of their own."""
@@ -70,7 +70,7 @@ class ExtremesFiller(CampusFiller):
 
     def add_notices(self) -> None:
         self._send(CreateChannel(ADMINISTRATOR, NOTICES))
-        self._send(SetSetting(ADMINISTRATOR, settings.ANNOUNCEMENTS, NOTICES, "", True))
+        self._send(SetSetting(ADMINISTRATOR, settings.ANNOUNCEMENTS, NOTICES, value=True))
         self._send(CreatePoll(ADMINISTRATOR, NOTICES, "Greve?", ("sim", "não")))
         self._send(Publish(ADMINISTRATOR, NOTICES, "Amanhã não há aula."))
         self._mark(CastVote(user, NOTICES, 1, (self._random.randint(1, 2),)) for user in self._people)
@@ -83,7 +83,7 @@ class ExtremesFiller(CampusFiller):
         for batch in slices(members, ROLES_PER_REQUEST_MAX):
             self._send(SetRoles(ADMINISTRATOR, FACULTY, members=tuple(batch)))
         self._send(CreateChannel(ADMINISTRATOR, ANNEX))
-        self._send(SetSetting(ADMINISTRATOR, settings.PRIVATE, ANNEX, "", True))
+        self._send(SetSetting(ADMINISTRATOR, settings.PRIVATE, ANNEX, value=True))
         self._flush()
         for channel in (ANNEX, *self.board.settings.spaces.sharing_roster(FACULTY)):
             self._send(Publish(ADMINISTRATOR, channel, "Bem-vindos!"))

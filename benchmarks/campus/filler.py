@@ -163,14 +163,14 @@ class CampusFiller(DatabaseFiller):
     def set_up(self) -> None:
         for user in (ADMINISTRATOR, STUDENT):
             self._register(user)
-        self._send(SetSetting("", settings.ADMINISTRATOR, "", ADMINISTRATOR, True))
-        self._send(SetSetting("", settings.BOARD_NAME, "", "", "Campus"))
+        self._send(SetSetting(user="", what=settings.ADMINISTRATOR, which=ADMINISTRATOR, value=True))
+        self._send(SetSetting(user="", what=settings.BOARD_NAME, value="Campus"))
         # Even a small board needs room for the registrar's file.
         total = max(self._population.people, 20_000) * self._population.semesters
         items = 100 * total  # a person adds about 65, and doctor warns at 70 % of the limit
         limits = {settings.CHANNEL_LIMIT: total, settings.GROUP_LIMIT: total, settings.ITEM_LIMIT: items}
         for limit, needed in limits.items():
-            self._send(SetSetting("", limit, "", "", needed))
+            self._send(SetSetting(user="", what=limit, value=needed))
         for channel in PUBLIC_CHANNELS:
             self._send(CreateChannel(ADMINISTRATOR, channel))
 
@@ -180,7 +180,7 @@ class CampusFiller(DatabaseFiller):
         for user in people:
             if not self.board.has_user(user):
                 self._register(user)
-                self._send(SetSetting(user, settings.DISPLAY_NAME, "", "", display_name(user)))
+                self._send(SetSetting(user, settings.DISPLAY_NAME, value=display_name(user)))
         for course, (teacher, *students) in courses.items():
             self._send(CreateSpace(teacher, course, members=tuple(students)))
         channels = {name: members for course, members in courses.items() for name in channels_of(course)}
@@ -192,7 +192,7 @@ class CampusFiller(DatabaseFiller):
         self._threads.clear()
         if semester < self._population.semesters:
             for course, members in courses.items():
-                self._send(SetSetting(members[0], settings.ARCHIVED, course, "", True, whole_space=True))
+                self._send(SetSetting(members[0], settings.ARCHIVED, course, value=True, whole_space=True))
         self._flush()
         self._time = started + 180 * _DAY
 
@@ -278,7 +278,9 @@ class CampusFiller(DatabaseFiller):
         for user, channel in sorted((user, name) for name, members in channels.items() for user in members):
             read = max(0, self._last_seqs[channel] - self._random.randrange(5))
             # Without the generation that the page sends, this would count as "mark as unread".
-            yield SetSetting(user, settings.READ_POSITION, "", channel, read, only_higher=True, generation=0)
+            yield SetSetting(
+                user, settings.READ_POSITION, which=channel, value=read, only_higher=True, generation=0
+            )
 
     def _thread_positions(self, channels: Rosters) -> Iterator[MarkThread]:
         positions = []
@@ -294,7 +296,7 @@ class CampusFiller(DatabaseFiller):
 
     def finish(self) -> None:
         """Make the board invite-only, wait for the tables, empty the log, and close the store."""
-        self._send(SetSetting("", settings.POLICY, "", "", settings.INVITE_ONLY))
+        self._send(SetSetting(user="", what=settings.POLICY, value=settings.INVITE_ONLY))
         self._flush()
         self.wait(self.store.sync)
         self.raft_log.trim(self.raft_log.last)

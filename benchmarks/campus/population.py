@@ -44,7 +44,7 @@ def display_name(user: str) -> str:
 
 def channels_of(course: str) -> list[str]:
     """Return the channels of a course's space: for announcements, questions and chat."""
-    return [channel.name for channel in CreateSpace("", course).new_channels()]
+    return [channel.name for channel in CreateSpace(user="", space=course).new_channels()]
 
 
 @attrs.frozen

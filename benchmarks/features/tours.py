@@ -13,7 +13,6 @@ from typing import Any
 from benchmarks.features.site import GENERAL, POLLS, USER, Site, Step
 from bulletin.client import Board, connect
 from bulletin.core.operations.people import SetUp
-from bulletin.core.operations.replies import LoggedIn
 from tests.browser.gestures import PASSWORD
 from tests.browser.started_board import BULLETIN
 
@@ -132,9 +131,16 @@ class LibraryTour(Tour):
     async def _set_up(self, key: str) -> None:
         count = (await self._board.check_link(key)).account_count
         request = SetUp(
-            USER, key, PASSWORD, "", "Lab", "convite", revokes_webhooks=True, removed_accounts=count
+            USER,
+            key,
+            PASSWORD,
+            device="",
+            board_name="Lab",
+            policy="convite",
+            revokes_webhooks=True,
+            removed_accounts=count,
         )
-        await self._board.ask(request, LoggedIn)
+        await self._board.ask(request)
 
     def setup(self) -> Iterator[Step]:
         yield "setup with clean-up", self._call(self._set_up, self.site.setup_key())

@@ -50,7 +50,7 @@ async def _preview(host: CommandContext, channel: str, setting: str, value: Valu
         keep_posts=limit if setting == KEEP_POSTS else 0,
     )
     try:
-        return await host.board.ask(request, Consequences)
+        return await host.board.ask(request)
     except Refused as refused:
         if refused.refusal.code is not Code.UNKNOWN_OPERATION:
             raise

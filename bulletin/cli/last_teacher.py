@@ -24,7 +24,7 @@ async def warn_before_leaving_staff(show: Printer, board: Board, space: str, use
     if not users:
         return
     query = ListSpaces(ReadLevel.LINEARIZABLE, board.user, (board.spelled(space),), depending_on=tuple(users))
-    warn_of_no_teacher(show, [each.name for each in (await board.ask(query, SpaceList)).spaces])
+    warn_of_no_teacher(show, [each.name for each in (await board.ask(query)).spaces])
 
 
 async def warn_before_revocation(

@@ -27,7 +27,7 @@ from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.directory import ClassListColumn, ClassListEntry, ClassListGroup, ClassListRead
 from bulletin.core.operations.people_replies import Person
-from bulletin.core.operations.replies import Noted, Webhook
+from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.settings import SetSetting
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
@@ -255,7 +255,7 @@ async def set_roles(
     for user in sorted(users, key=lambda user: user == board.user):
         change = SetSetting(board.user, ROLE, channel, user, role, keep_webhooks, only_higher)
         try:
-            await (board.ask(change, Noted) if is_harmless else _set_role(host, change))
+            await (board.ask(change) if is_harmless else _set_role(host, change))
         except Refused as refused:
             if refused.refusal.reason is not Reason.UNREACHABLE:
                 raise
@@ -287,7 +287,7 @@ async def _set_role(host: CommandContext, change: SetSetting) -> None:
     """Change one role, and name the webhooks that this revokes."""
     keeps = change.keeps_webhooks or change.only_higher
     webhooks = [] if keeps else await lost_webhooks(host.board, change.channel, [change.which], change.value)
-    await host.board.ask(change, Noted)
+    await host.board.ask(change)
     report_revoked(host.show, webhooks)
 
 

@@ -131,7 +131,7 @@ class OutageMonitor:
             self._failing_since[OutageKind.PROXY] = now
         if self.is_down() and self._connected_brokers and not self._is_probing:
             self._is_probing = True  # any request will do as a probe
-            self._link.call(ShowSettings(ReadLevel.LINEARIZABLE, "", "", mine=True), self._on_probe_finished)
+            self._link.call(ShowSettings(ReadLevel.LINEARIZABLE, mine=True), self._on_probe_finished)
         if self._connected_brokers and not self._has_outcome:
             return  # the broker's first reply will say what is missing
         # An outage of the board takes precedence over a missing proxy.

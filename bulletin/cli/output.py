@@ -21,7 +21,6 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited, quoted
 from bulletin.core.operations.people import ShowAbout
-from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.replies import Posted
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published, to_flat_fields
@@ -441,7 +440,7 @@ def warn_of_early_expiry(show: Printer, days_behind: int) -> None:
 async def load_page_url(board: Board, show: Printer) -> None:
     """Fetch the board's current address, since old posts link to their attachments at an earlier one."""
     with suppress(Refused, NoAnswer):  # the links are then shown as they were posted
-        show.page_url = (await board.link.ask(ShowAbout(ReadLevel.LOCAL), About)).page_url
+        show.page_url = (await board.link.ask(ShowAbout(ReadLevel.LOCAL))).page_url
     show.page_url_clock = board.link.clock.value
 
 

@@ -19,7 +19,6 @@ from bulletin.core.board.text.validation import ANONYMOUS_NAME
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.operations.replies import Noted
 from bulletin.core.operations.reports import Report
 from bulletin.core.operations.settings import SetSetting
 from bulletin.i18n import UserError
@@ -89,7 +88,7 @@ async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
                 )
             channel = found.channel if found.to_moderators else ""
             mute = SetSetting(board.user, MUTED, channel, found.accused, seconds, only_higher=True)
-            await board.ask(mute, Noted)
+            await board.ask(mute)
             await _confirm_mute(host, found.accused, channel)
             show.record(type="muted", user=found.accused, channel=channel, seconds=seconds)
         case ["download", typed]:

@@ -83,7 +83,7 @@ from bulletin.core.operations import basics as requests, replies, settings as se
 from bulletin.core.operations.anonymous import AskAnonymously
 from bulletin.core.operations.english import english_settings, wire_setting
 from bulletin.core.operations.polls import CreatePoll
-from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage, Result
+from bulletin.core.operations.replies import LoggedIn, Posted, PublishedPage, Reply
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.wire.publications import Published
 from bulletin.system.time_zone import local_zone
@@ -230,14 +230,14 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         if password is None:
             if new_password is not None or invite is not None:
                 log.warning("A login without a password ignores new_password and invite.")
-            return await self.ask(requests.Login(self.user, careful=self._careful), LoggedIn)
+            return await self.ask(requests.Login(self.user, careful=self._careful))
         device = device or default_device_name()
         request = requests.PasswordLogin(
             self.user, password, new_password, invite, device, careful=self._careful
         )
         for attempts_left in reversed(range(LOGIN_ATTEMPTS_MAX)):
             try:
-                result = await self.ask(request, LoggedIn)
+                result = await self.ask(request)
                 break
             except Refused as refused:
                 if refused.refusal.code is not Code.OVERLOADED or not attempts_left:
@@ -270,7 +270,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         names: list[str] = []
         wanted = USERS_MAX if most is None else most  # bounded, in case a broker always reports more
         while len(names) < wanted:
-            page = await self.ask(requests.ListUsers(_read_level(local=local), after), replies.UserNames)
+            page = await self.ask(requests.ListUsers(_read_level(local=local), after))
             names += page.names
             if not (page.more and page.names):
                 break
@@ -279,7 +279,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
     async def present(self) -> None:
         """Mark the user as online for one minute."""
-        await self.ask(requests.Present(self.user), replies.Noted)
+        await self.ask(requests.Present(self.user))
 
     # Channels
 
@@ -294,9 +294,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         """
         channels: dict[str, int | None] = {}
         while len(channels) < (space_names.LISTED_CHANNELS_MAX if most is None else most):
-            page = await self.ask(
-                requests.ListChannels(_read_level(local=local), after, mine), replies.ChannelNames
-            )
+            page = await self.ask(requests.ListChannels(_read_level(local=local), after, mine))
             channels |= zip(page.names, page.seqs, strict=False)
             if not (page.more and page.names):
                 break
@@ -316,7 +314,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         :returns: whether it is new.
         """
         request = requests.CreateChannel(self.user, channel, self._careful, private, announcements, threads)
-        return not (await self.ask(request, replies.ChannelCreated)).existing
+        return not (await self.ask(request)).existing
 
     async def settings(self, channel: str = "", *, mine: bool = False) -> dict[str, Any]:
         """Return the settings of a channel or, without a channel, those of the board and the user.
@@ -326,7 +324,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         :param mine: lets the board omit the names of the private channels that the user can't read.
         """
         request = setting_requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel, mine=mine)
-        return english_settings((await self.ask(request, replies.SettingsShown)).settings)
+        return english_settings((await self.ask(request)).settings)
 
     async def set(
         self,
@@ -348,7 +346,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         request = setting_requests.SetSetting(
             self.user, setting, channel, which, value, keep_webhooks, kept_guests=tuple(keep_guests)
         )
-        await self.ask(request, replies.Noted)
+        await self.ask(request)
 
     # Webhooks
 
@@ -359,20 +357,18 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         """
         page = (await self.settings(mine=True)).get(PAGE_URL) or ""
         key = replies.TOKEN_PREFIX + token_urlsafe(24)
-        created = await self.ask(
-            webhooks.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
-        )
+        created = await self.ask(webhooks.CreateWebhook(self.user, channel, name, key))
         path = "/".join(quote(part, safe="") for part in (self.spelled(channel), name, key))
         return NewWebhook(created.id, f"{page.rstrip('/')}/hooks/{path}")
 
     async def webhooks(self, channel: str) -> tuple[replies.Webhook, ...]:
         """Return the webhooks of a channel, oldest first."""
         request = webhooks.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
-        return (await self.ask(request, replies.WebhookList)).webhooks
+        return (await self.ask(request)).webhooks
 
     async def revoke_webhook(self, channel: str, webhook: str) -> None:
         """Revoke a webhook by its id."""
-        await self.ask(webhooks.RevokeWebhook(self.user, channel, webhook), replies.Noted)
+        await self.ask(webhooks.RevokeWebhook(self.user, channel, webhook))
 
     # Posts
 
@@ -461,7 +457,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         return await self._ask_to_post(request, id)
 
     async def _ask_to_post(self, request: _NewPost | CreatePoll, id_: str | None) -> Posted:
-        posted = await self.ask(request, Posted, id=id_)
+        posted = await self.ask(request, id=id_)
         if isinstance(request, requests.Send):
             return attrs.evolve(posted, kind=StreamKind.INBOX, stream=self.spelled(request.receiver))
         return attrs.evolve(posted, stream=self.spelled(request.channel))
@@ -542,7 +538,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
     def read_file(self, file_id: str) -> AsyncIterator[bytes]:
         """Yield the contents of an attachment piece by piece, given its `File.id`."""
-        return download(partial(self.ask, expected=replies.FileRead), self.user, file_id)
+        return download(self.ask, self.user, file_id)
 
     @overload
     async def react(self, post: Published | Posted, /, emoji: str, *, remove: bool = False) -> None: ...
@@ -562,7 +558,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
             raise wrong_type("an emoji", emoji)
         if in_inbox and channel != self.user:
             raise Refused(Refusal(Code.FORBIDDEN, reason=Reason.ONLY_RECIPIENT_REACTS), "")
-        await self.ask(requests.React(self.user, in_inbox, channel, seq, emoji, remove), replies.Amended)
+        await self.ask(requests.React(self.user, in_inbox, channel, seq, emoji, remove))
 
     @overload
     async def edit(self, post: Published | Posted, /, text: str | bytes) -> None: ...
@@ -597,7 +593,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
     async def _replace_text(self, name: str, seq: int, text: str, *, in_inbox: bool = False) -> None:
         request = requests.EditPost(self.user, in_inbox, name, seq, text, self.secret or self._default_secret)
         private = attrs.evolve(request, inbox=True)
-        await in_channel_or_inbox(lambda each: self.ask(each, replies.Amended), request, private)
+        await in_channel_or_inbox(self.ask, request, private)
 
     async def _edited_message(
         self, text: str, lookup: Awaitable[Published | None], *, keep_mention: bool = False
@@ -698,9 +694,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         query = PageQuery(
             stream.kind, stream.name, partner, *cursor, skips_bulk_deleted=self.link.reader.skips_bulk_deleted
         )
-        return await self.ask(
-            requests.History(_read_level(local=page.get("local", False)), query), PublishedPage
-        )
+        return await self.ask(requests.History(_read_level(local=page.get("local", False)), query))
 
     async def search(
         self,
@@ -732,8 +726,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                 limit,
                 utc_offset=time.localtime().tm_gmtoff // 60,
                 time_zone=local_zone() if ":" in words else "",  # only filters need it
-            ),
-            PublishedPage,
+            )
         )
 
     async def follow(
@@ -827,14 +820,17 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
     # Requests
 
-    async def ask[AnyResult: Result](
+    async def ask[R: Reply](
         self,
-        request: Write | Query,
-        expected: type[AnyResult],
+        request: Write[R] | Query[R],
+        expected: type[R] | None = None,  # noqa: ARG002 - programs for 2.0.0 pass it
         *,
         id: str | None = None,  # noqa: A002 - the wire's own word
-    ) -> AnyResult:
-        """Send a request and return its result, correcting names where possible; see `BoardConnection.ask`."""
+    ) -> R:
+        """Send a request and return its result, correcting names where possible; see `BoardConnection.ask`.
+
+        :param expected: not needed, since a request knows the class of its result.
+        """
         if self._paths:
             request = await self._paths.resolve_in(request)
         while True:
@@ -843,7 +839,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                 self.last_id = id or self.link.caller.next_id()
             id_ = self.last_id if isinstance(corrected, Write) else None
             try:
-                return await retry_in_handler(self.link, partial(self._ask_once, corrected, expected, id_))
+                return await retry_in_handler(self.link, partial(self._ask_once, corrected, id_))
             except Refused as refused:
                 refused.name = refused.refusal.member or _refused_name(corrected, refused.refusal.field)
                 if not self._recover_from(refused):
@@ -853,15 +849,13 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                         refused.add_note(f"Name: {refused.name!r}")  # for tracebacks; the text is stable
                     raise self._blame_token(refused) from None
 
-    async def _ask_once[AnyResult: Result](
-        self, request: Write | Query, expected: type[AnyResult], id_: str | None
-    ) -> AnyResult:
+    async def _ask_once[R: Reply](self, request: Write[R] | Query[R], id_: str | None) -> R:
         try:
-            return await self.link.ask(request, expected, id=id_)
+            return await self.link.ask(request, id=id_)
         except (NoAnswer, Refused) as error:
             if not await outlast_deletion(self.link, request, error):
                 raise
-        return cast("AnyResult", replies.Noted())
+        return cast("R", replies.Noted())
 
     def _blame_token(self, refused: Refused) -> Refused:
         """Explain a missing login by the token that was rejected earlier, if there was one."""

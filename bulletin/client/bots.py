@@ -26,9 +26,9 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code
 from bulletin.core.limits import PAGE_POSTS_MAX, USERS_MAX
 from bulletin.core.operations.basics import History, Publish, Send
-from bulletin.core.operations.bots import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
+from bulletin.core.operations.bots import AddBot, Bot, ListBots, ListUpdates, RevokeBot, Updates
 from bulletin.core.operations.logins import EndLogins, Grant, GrantList, ListGrants
-from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted, PublishedPage, Receipt
+from bulletin.core.operations.replies import TOKEN_PREFIX, Posted, Receipt
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published
 
@@ -86,14 +86,14 @@ class BotOperations(ConversationOperations):
     async def add_bot(self, name: str) -> str:
         """Add a bot that this user owns, and return its token, which can't be retrieved later."""
         token = TOKEN_PREFIX + token_urlsafe(32)
-        await self.ask(AddBot(self.user, name, token), Noted)
+        await self.ask(AddBot(self.user, name, token))
         return token
 
     async def bots(self) -> list[Bot]:
         """Return the user's bots, or for an administrator all bots."""
         bots: list[Bot] = []
         while len(bots) < USERS_MAX:  # bounded, in case a broker always reports more
-            page = await self.ask(ListBots(_LEVEL, self.user, bots[-1].name if bots else ""), BotList)
+            page = await self.ask(ListBots(_LEVEL, self.user, bots[-1].name if bots else ""))
             bots += page.bots
             if not (page.more and page.bots):
                 break
@@ -101,7 +101,7 @@ class BotOperations(ConversationOperations):
 
     async def grants(self) -> GrantList:
         """Return the bots, webhooks and links that the user has created, which outlast a change of password."""
-        return await self.ask(ListGrants(_LEVEL, self.user), GrantList)
+        return await self.ask(ListGrants(_LEVEL, self.user))
 
     async def end_logins(
         self, *, revoke: bool = False, keep: Iterable[Grant] = (), unlink_password: str | None = None
@@ -111,13 +111,11 @@ class BotOperations(ConversationOperations):
         :param revoke: also revoke all the user's `grants`, except those in ``keep``.
         :param unlink_password: the user's password, to unlink their single sign-on identity as well.
         """
-        await self.ask(
-            EndLogins(self.user, revoke, tuple(grant.id for grant in keep), unlink_password), Noted
-        )
+        await self.ask(EndLogins(self.user, revoke, tuple(grant.id for grant in keep), unlink_password))
 
     async def revoke_bot(self, name: str) -> None:
         """Revoke a bot's token. Adding the bot again gives it a new one."""
-        await self.ask(RevokeBot(self.user, name), Noted)
+        await self.ask(RevokeBot(self.user, name))
 
     async def updates(
         self, *, cursor_file: str | Path | None = None, cursor: str = "", wait: bool = True
@@ -187,7 +185,7 @@ class BotOperations(ConversationOperations):
 
     async def _list_updates(self, cursor: str) -> Updates:
         request = ListUpdates(_LEVEL, self.user, cursor)
-        return await outlast_outage(self.link, partial(self.ask, request, Updates), even_if_blocked=True)
+        return await outlast_outage(self.link, partial(self.ask, request), even_if_blocked=True)
 
     async def _feed(self, cursor: str, *, wait: bool, include_bots: bool = True) -> Feed:
         while True:
@@ -330,9 +328,7 @@ class BotOperations(ConversationOperations):
             query = PageQuery(StreamKind.CHANNEL, request.channel, None, request.reply, None, PAGE_POSTS_MAX)
         for _ in count() if refused_with is Code.ID_REUSED else range(SEARCHED_PAGES_MAX):
             try:
-                page = await outlast_outage(
-                    self.link, partial(self.ask, History(_LEVEL, query), PublishedPage)
-                )
+                page = await outlast_outage(self.link, partial(self.ask, History(_LEVEL, query)))
             except Refused as refused:
                 if refused.refusal.code is Code.NOT_AUTHORIZED:
                     raise

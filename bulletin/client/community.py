@@ -28,7 +28,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.operations import channel_replies, channels, people as requests, people_replies as replies
 from bulletin.core.operations.english import english_settings, wire_value
-from bulletin.core.operations.replies import Amended, LoggedIn, Noted, PublishedPage, Result, SettingsShown
+from bulletin.core.operations.replies import LoggedIn, PublishedPage, Reply
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.operations.teachers import AcceptInvitation
@@ -46,9 +46,7 @@ class CommunityOperations(ABC):
     def user(self) -> str: ...
 
     @abstractmethod
-    async def ask[AnyResult: Result](
-        self, request: Write | Query, expected: type[AnyResult]
-    ) -> AnyResult: ...
+    async def ask[R: Reply](self, request: Write[R] | Query[R]) -> R: ...
 
     @abstractmethod
     async def settings(self, channel: str = "", *, mine: bool = False) -> dict[str, Any]: ...
@@ -62,14 +60,14 @@ class CommunityOperations(ABC):
 
     async def about(self) -> replies.About:
         """Return the board's name and policy. This needs no login."""
-        return await self.ask(requests.ShowAbout(_LEVEL), replies.About)
+        return await self.ask(requests.ShowAbout(_LEVEL))
 
     async def people(self) -> list[replies.Person]:
         """Return all users with their details, oldest first. Removed users are included."""
         people: list[replies.Person] = []
         while len(people) < USERS_MAX:  # bounded, in case a broker always reports more
             after = people[-1].name if people else None
-            page = await self.ask(requests.ListPeople(_LEVEL, self.user, after=after), replies.People)
+            page = await self.ask(requests.ListPeople(_LEVEL, self.user, after=after))
             people += page.people
             if not (page.more and page.people):
                 break
@@ -80,7 +78,7 @@ class CommunityOperations(ABC):
 
         :raises Refused: there is no such user.
         """
-        page = await self.ask(requests.ListPeople(_LEVEL, self.user, name), replies.People)
+        page = await self.ask(requests.ListPeople(_LEVEL, self.user, name))
         return next(iter(page.people), None)
 
     async def set_display_name(self, name: str | None, user: str = "") -> None:
@@ -111,7 +109,7 @@ class CommunityOperations(ABC):
 
     async def audit_log(self) -> list[dict[str, Any]]:
         """Return what administrators and moderators have done, oldest first."""
-        shown = await self.ask(ShowSettings(_LEVEL, self.user, "", audit_log=True), SettingsShown)
+        shown = await self.ask(ShowSettings(_LEVEL, self.user, audit_log=True))
         return list(english_settings(shown.settings)["log"])
 
     # Links
@@ -138,7 +136,7 @@ class CommunityOperations(ABC):
 
     async def accept_invitation(self, key: str) -> None:
         """Become a teacher with the key of a teacher's invitation. It needs a login, and uses the link up."""
-        await self.ask(AcceptInvitation(self.user, key), Noted)
+        await self.ask(AcceptInvitation(self.user, key))
 
     async def create_reset_link(self, user: str, days: int | None = None) -> NewLink:
         """Create a link that sets a user's password once, by default within a day."""
@@ -147,23 +145,23 @@ class CommunityOperations(ABC):
     async def _create_link(self, kind: LinkKind, which: str, days: int | None, **options: Any) -> NewLink:
         page, key = (await self.settings(mine=True)).get(PAGE_URL) or "", new_link_key()
         request = requests.CreateLink(self.user, kind, key, which, days, **options)
-        created = await self.ask(request, replies.LinkCreated)
+        created = await self.ask(request)
         return NewLink(created.id, key, link_url(page, kind, key), created.days_behind, created.guests)
 
     async def links(self, space: str = "") -> tuple[replies.Link, ...]:
         """Return the board's valid links, or a space's join links."""
-        return (await self.ask(requests.ListLinks(_LEVEL, self.user, space), replies.LinkList)).links
+        return (await self.ask(requests.ListLinks(_LEVEL, self.user, space))).links
 
     async def revoke_link(self, link: str, space: str = "") -> None:
         """Revoke a link by its id. A join link needs its ``space``."""
-        await self.ask(requests.RevokeLink(self.user, link, space), Noted)
+        await self.ask(requests.RevokeLink(self.user, link, space))
 
     async def check_link(self, key: str) -> replies.LinkChecked:
         """Return what a link does, without using it.
 
         :raises Refused: the link is not valid.
         """
-        return await self.ask(requests.CheckLink(_LEVEL, key), replies.LinkChecked)
+        return await self.ask(requests.CheckLink(_LEVEL, key))
 
     async def set_up(
         self,
@@ -213,7 +211,7 @@ class CommunityOperations(ABC):
         return await self._log_in(requests.ResetPassword(self.user, key, password, device))
 
     async def _log_in(self, request: requests.LinkLogin) -> LoggedIn:
-        result = await self.ask(request, LoggedIn)
+        result = await self.ask(request)
         self.link.caller.token = result.token
         return result
 
@@ -225,17 +223,17 @@ class CommunityOperations(ABC):
 
     async def pin(self, channel: str, seq: int, *, remove: bool = False) -> None:
         """Pin a post, or unpin it."""
-        await self.ask(channels.PinPost(self.user, channel, seq, remove), Amended)
+        await self.ask(channels.PinPost(self.user, channel, seq, remove))
 
     async def pins(self, channel: str) -> PublishedPage:
         """Return a channel's pinned posts, the latest pin first."""
-        return await self.ask(channels.ListPins(_LEVEL, self.user, channel), PublishedPage)
+        return await self.ask(channels.ListPins(_LEVEL, self.user, channel))
 
     async def files(
         self, channel: str, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
     ) -> PublishedPage:
         """Return a channel's posts with attachments, newest first. ``before`` is a Lamport clock."""
-        return await self.ask(channels.ListFiles(_LEVEL, self.user, channel, before, limit), PublishedPage)
+        return await self.ask(channels.ListFiles(_LEVEL, self.user, channel, before, limit))
 
     async def reply_counts(
         self, channel: str, *, since: int | None = None, before: int | None = None
@@ -245,7 +243,7 @@ class CommunityOperations(ABC):
         Only threads that begin after post ``since`` and before post ``before`` are counted.
         """
         request = channels.CountReplies(_LEVEL, self.user, channel, since, before)
-        return (await self.ask(request, channel_replies.ReplyCounts)).counts
+        return (await self.ask(request)).counts
 
     async def thread(
         self, channel: str, seq: int, *, since: int | None = None, limit: int = PAGE_POSTS_DEFAULT
@@ -260,36 +258,31 @@ class CommunityOperations(ABC):
                 since,
                 limit,
                 skips_bulk_deleted=self.link.reader.skips_bulk_deleted,
-            ),
-            PublishedPage,
+            )
         )
 
     # Mentions and notifications
 
     async def mentions(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> PublishedPage:
         """Return the posts that mention the user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
-        return await self.ask(channels.ListMentions(_LEVEL, self.user, before, limit), PublishedPage)
+        return await self.ask(channels.ListMentions(_LEVEL, self.user, before, limit))
 
     async def left_posts(
         self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
     ) -> PublishedPage:
         """Return the user's posts in conversations they left, newest first. They can still `delete` them."""
-        return await self.ask(channels.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
+        return await self.ask(channels.ListLeftPosts(_LEVEL, self.user, before, limit))
 
     async def unread(self) -> tuple[channel_replies.Unread, ...]:
         """Return the user's unread posts and mentions in up to 1,000 channels that they have not muted.
 
         The counts include the user's own posts. For the counts that people see, use `unread_state`.
         """
-        return (
-            await self.ask(channels.CountUnread(_LEVEL, self.user), channel_replies.UnreadChannels)
-        ).channels
+        return (await self.ask(channels.CountUnread(_LEVEL, self.user))).channels
 
     async def check_mentions(self, channel: str, text: str) -> channel_replies.MentionReport:
         """Return whom the mentions in a text would reach in a channel, and whom not."""
-        return await self.ask(
-            channels.CheckMentions(_LEVEL, self.user, channel, text), channel_replies.MentionReport
-        )
+        return await self.ask(channels.CheckMentions(_LEVEL, self.user, channel, text))
 
     async def set_notifications(self, channel: str, level: str | None) -> None:
         """Set what notifies in a channel: ``all``, ``mentions``, ``none``, or None for the default."""
@@ -301,7 +294,7 @@ class CommunityOperations(ABC):
 
     async def blocked(self) -> list[str]:
         """Return the people whom the user has blocked, sorted."""
-        shown = await self.ask(ShowSettings(_LEVEL, self.user, "", mine=True), SettingsShown)
+        shown = await self.ask(ShowSettings(_LEVEL, self.user, mine=True))
         return sorted(shown.settings.get(BLOCKED, ()))
 
     async def mute_conversation(self, user: str, *, remove: bool = False) -> None:

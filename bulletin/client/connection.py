@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import attrs
 from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitTimeout
@@ -23,9 +23,9 @@ from bulletin.core.client.wake_ups import WakeUps
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.languages import ENGLISH
 from bulletin.core.operations.english import VALUES
-from bulletin.core.operations.feed import Changes, ListChanges
+from bulletin.core.operations.feed import ListChanges
 from bulletin.core.operations.files import Upload
-from bulletin.core.operations.replies import Result
+from bulletin.core.operations.replies import Reply
 from bulletin.core.operations.request_codec import oversized_text_refusal, with_invalid_character
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.wire import publications
@@ -298,18 +298,17 @@ class BoardConnection:
         """Return the board's time for the latest uploaded chunk, if a web role has reported it."""
         return None if self._web_pool is None else self._web_pool.chunk_seconds
 
-    async def ask[AnyResult: Result](
+    async def ask[R: Reply](
         self,
-        request: Write | Query,
-        expected: type[AnyResult],
+        request: Write[R] | Query[R],
+        _expected: type[R] | None = None,
         *,
         id: str | None = None,  # noqa: A002 - the protocol's field name
         token: str | None = None,
         retries_overload: bool = True,
-    ) -> AnyResult:
+    ) -> R:
         """Send a request and return its result.
 
-        :param expected: the type of the result.
         :param id: like ``token`` and ``retries_overload``, passed to :meth:`~bulletin.core.client.caller.Caller.call`.
         :raises Refused: the board refused the request.
         :raises NoAnswer: the request timed out.
@@ -330,8 +329,7 @@ class BoardConnection:
             if outcome.code is Code.NOT_AUTHORIZED and (token or self.caller.token) and not has_ended:
                 outcome = attrs.evolve(outcome, reason=Reason.INVALID_TOKEN)  # servers ignore a malformed one
             raise Refused(outcome if write else as_definite(outcome), finished.message)
-        assert isinstance(outcome, expected), "Caller has checked the type of the reply"
-        return outcome
+        return cast("R", outcome)  # Caller has checked its class
 
     async def token_holder(self, token: str | None = None) -> str:
         """Return the user of a token, by default of the connection's.
@@ -339,7 +337,7 @@ class BoardConnection:
         :raises Refused: the token is invalid.
         """
         # Without a cursor, this only names its listener.
-        user = (await self.ask(ListChanges(ReadLevel.LOCAL), Changes, token=token)).users[0]
+        user = (await self.ask(ListChanges(ReadLevel.LOCAL), token=token)).users[0]
         if not user:  # servers ignore what does not look like a token
             raise Refused(Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN), "")
         return user

@@ -12,16 +12,16 @@ from bulletin.core.board.settings import ANNOUNCEMENTS, READ_POSITION, ROLE, THR
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
-from bulletin.core.operations.anonymous import AskerRevealed, RevealAsker
+from bulletin.core.operations.anonymous import RevealAsker
 from bulletin.core.operations.channel_replies import ConversationState, UnreadChannels
 from bulletin.core.operations.channels import POSITIONS_MAX, CountUnread
 from bulletin.core.operations.home import Home, ShowHome
 from bulletin.core.operations.people import DeleteRecent, OpenGroup
-from bulletin.core.operations.people_replies import GroupOpened, Person, PostsDeleted
+from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.polls import CastVote, ClosePoll
 from bulletin.core.operations.read_positions import POSITIONS_PER_WRITE_MAX, MarkRead
 from bulletin.core.operations.receipts import SeenBy, ShowSeenBy
-from bulletin.core.operations.replies import Amended, Noted, PublishedPage, SettingsShown
+from bulletin.core.operations.replies import PublishedPage
 from bulletin.core.operations.settings import SetSetting, ShowSettings
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.threads import (
@@ -96,19 +96,19 @@ class ConversationOperations(DirectoryOperations):
         :param before: list only the threads that begin before the post with this number.
         """
         request = ListThreads(ReadLevel.LINEARIZABLE, self.user, channel, only_open, before, limit)
-        return await self.ask(request, ThreadList)
+        return await self.ask(request)
 
     async def resolve(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Mark the thread of a post as resolved, or reopen it. Return the number of its first post."""
-        return (await self.ask(ResolveThread(self.user, channel, seq, remove), Amended)).seq
+        return (await self.ask(ResolveThread(self.user, channel, seq, remove))).seq
 
     async def unanswered(self, channel: str) -> ThreadList:
         """Return the open threads that wait for a reply by the staff, the longest wait first."""
-        return await self.ask(ListUnanswered(ReadLevel.LINEARIZABLE, self.user, channel), ThreadList)
+        return await self.ask(ListUnanswered(ReadLevel.LINEARIZABLE, self.user, channel))
 
     async def accept(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Resolve a thread with this reply as its answer, or take that back. Return the question's number."""
-        return (await self.ask(AcceptAnswer(self.user, channel, seq, remove), Amended)).seq
+        return (await self.ask(AcceptAnswer(self.user, channel, seq, remove))).seq
 
     async def keep_waiting(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Keep the thread of a post waiting until a later staff reply. Return the question's number.
@@ -117,32 +117,32 @@ class ConversationOperations(DirectoryOperations):
 
         :param remove: take the mark back, so that earlier staff replies count again.
         """
-        return (await self.ask(KeepWaiting(self.user, channel, seq, remove), Amended)).seq
+        return (await self.ask(KeepWaiting(self.user, channel, seq, remove))).seq
 
     async def home(self) -> Home:
         """Return the waiting questions, own questions and unread announcements of all the user's spaces.
 
         Questions wait only for owners and moderators. A bot that is a plain member uses ``unanswered``.
         """
-        return await self.ask(ShowHome(ReadLevel.LINEARIZABLE), Home)
+        return await self.ask(ShowHome(ReadLevel.LINEARIZABLE))
 
     async def reveal_asker(self, channel: str, seq: int) -> str:
         """Return who wrote an anonymous post. Only the staff and administrators may, and it is audited."""
-        return (await self.ask(RevealAsker(self.user, channel, seq), AskerRevealed)).asker
+        return (await self.ask(RevealAsker(self.user, channel, seq))).asker
 
     async def follow_thread(self, channel: str, seq: int, *, remove: bool = False) -> int:
         """Count later replies in the thread of a post as mentions, or stop that. Return the number of its first post."""
-        return (await self.ask(FollowThread(self.user, channel, seq, remove), Amended)).seq
+        return (await self.ask(FollowThread(self.user, channel, seq, remove))).seq
 
     # Polls
 
     async def vote(self, channel: str, seq: int, *options: int) -> None:
         """Vote for the options with these numbers, from 1, in place of an earlier vote. Without any, take that back."""
-        await self.ask(CastVote(self.user, channel, seq, options), Amended)
+        await self.ask(CastVote(self.user, channel, seq, options))
 
     async def close_poll(self, channel: str, seq: int, *, reopen: bool = False) -> None:
         """Freeze a poll's votes, or reopen it. Only its author and the channel's moderators may."""
-        await self.ask(ClosePoll(self.user, channel, seq, reopen), Amended)
+        await self.ask(ClosePoll(self.user, channel, seq, reopen))
 
     # Group conversations
 
@@ -152,7 +152,7 @@ class ConversationOperations(DirectoryOperations):
         :raises Refused: its ``name`` is the user at fault, if there is one.
         """
         try:
-            return (await self.ask(OpenGroup(self.user, users), GroupOpened)).channel
+            return (await self.ask(OpenGroup(self.user, users))).channel
         except Refused as refused:
             if refused.refusal.field != "membros" or refused.refusal.reason is Reason.GROUP_SIZE:
                 raise
@@ -173,8 +173,8 @@ class ConversationOperations(DirectoryOperations):
         """
         if self.link.caller.token is None:
             return {}
-        request = ShowSettings(ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE, self.user, "", mine=True)
-        return dict((await self.ask(request, SettingsShown)).settings.get(GROUPS, {}))
+        request = ShowSettings(ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE, self.user, mine=True)
+        return dict((await self.ask(request)).settings.get(GROUPS, {}))
 
     async def leave(self, channel: str) -> None:
         """Give up the membership of a group conversation, or the role in a channel."""
@@ -187,11 +187,11 @@ class ConversationOperations(DirectoryOperations):
 
         With ``thread`` 0, the position is the channel's list position, which covers no post for the user.
         """
-        await self.ask(MarkThread(self.user, channel, thread, seq), Noted)
+        await self.ask(MarkThread(self.user, channel, thread, seq))
 
     async def mark_thread_unread(self, channel: str, seq: int, *, remove: bool = False) -> None:
         """Count a thread of a threaded or a team's channel as one unread post, until the page opens it."""
-        await self.ask(MarkThreadUnread(self.user, channel, seq, remove), Amended)
+        await self.ask(MarkThreadUnread(self.user, channel, seq, remove))
 
     async def unread_state(self, positions: Mapping[str, tuple[int, int]] | None = None) -> UnreadChannels:
         """Return the read position and the final count of unread posts of each conversation.
@@ -199,9 +199,7 @@ class ConversationOperations(DirectoryOperations):
         :param positions: the generation and ``seq`` of read positions that the board lacks, by conversation.
         """
         text = "\n".join(_position_lines(positions or {})[-POSITIONS_MAX:])
-        return await self.ask(
-            CountUnread(ReadLevel.LINEARIZABLE, self.user, final=True, positions=text), UnreadChannels
-        )
+        return await self.ask(CountUnread(ReadLevel.LINEARIZABLE, self.user, final=True, positions=text))
 
     async def mark_unread(self, channel: str, seq: int) -> None:
         """Mark a post and the later ones of its conversation as unread, on all of the user's devices.
@@ -222,8 +220,10 @@ class ConversationOperations(DirectoryOperations):
             (each for each in state.conversations or () if each.name == name), ConversationState(name, 0)
         )
         generation = old.generation + 1
-        change = SetSetting(self.user, READ_POSITION, "", name, min(old.read, seq - 1), generation=generation)
-        await self.ask(change, Noted)
+        change = SetSetting(
+            self.user, READ_POSITION, which=name, value=min(old.read, seq - 1), generation=generation
+        )
+        await self.ask(change)
         # The channel's position may wait at an unread mention, far before `seq`. The board has now removed
         # the higher positions of its threads and its list, so restore what they said about earlier posts.
         for key, read in settings.get(THREAD_READ, {}).items():
@@ -257,7 +257,7 @@ class ConversationOperations(DirectoryOperations):
         lines = _position_lines(positions)
         for start in range(0, len(lines), POSITIONS_PER_WRITE_MAX):
             text = "\n".join(lines[start : start + POSITIONS_PER_WRITE_MAX])
-            await self.ask(MarkRead(self.user, text, unmarks=unmarks), Noted)
+            await self.ask(MarkRead(self.user, text, unmarks=unmarks))
 
     async def save_positions(self, positions: Mapping[str, tuple[int, int]]) -> None:
         """Save the generation and ``seq`` of read positions, by conversation. A higher stored one stays."""
@@ -265,7 +265,7 @@ class ConversationOperations(DirectoryOperations):
 
     async def seen_by(self, channel: str, seq: int) -> SeenBy:
         """Return who has not reached a post of a private announcement channel. Only its moderators may."""
-        return await self.ask(ShowSeenBy(ReadLevel.LINEARIZABLE, self.user, channel, seq), SeenBy)
+        return await self.ask(ShowSeenBy(ReadLevel.LINEARIZABLE, self.user, channel, seq))
 
     def _require_token(self) -> None:
         # The board would refuse with sem_permissao, whose advice is to ask a moderator.
@@ -283,7 +283,7 @@ class ConversationOperations(DirectoryOperations):
         """
         name, total = self.spelled(user), 0
         request = DeleteRecent(self.user, name, everything)
-        while (batch := await self.ask(request, PostsDeleted)).count or batch.more:
+        while (batch := await self.ask(request)).count or batch.more:
             total += batch.count
         if not total and (person := await self.person(name)) and person.name != name:
             # The board accepts a misspelled name, and finds nothing.

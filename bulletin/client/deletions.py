@@ -8,7 +8,6 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import REMOVED
 from bulletin.core.errors import Code, Reason
 from bulletin.core.operations.basics import History
-from bulletin.core.operations.replies import PublishedPage
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.operations.trash import DeleteTrashed
@@ -29,7 +28,7 @@ async def _wait_until_deleted(link: BoardConnection, channel: str) -> bool:
     probe = History(ReadLevel.LINEARIZABLE, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 1))
     while True:
         try:
-            await link.ask(probe, PublishedPage)
+            await link.ask(probe)
         except Refused as refused:
             if refused.refusal.reason is not Reason.BEING_DELETED:
                 # With a suggestion, the name was misspelled, and the intended channel still exists.

@@ -18,7 +18,6 @@ from bulletin.core.operations.directory import (
     ClassListRead,
     FindPeople,
     ListPartners,
-    Partners,
     PeopleFound,
     ReadClassList,
 )
@@ -40,7 +39,7 @@ class DirectoryOperations(CommunityOperations):
     """A base class of `bulletin.client.Board`."""
 
     async def _find(self, query: FindPeople) -> PeopleFound:
-        return await self.ask(query, PeopleFound)
+        return await self.ask(query)
 
     async def _closest_user(self, name: str) -> str | None:
         return await closest_user(name, self._find)
@@ -106,8 +105,7 @@ class DirectoryOperations(CommunityOperations):
         if not text.strip():
             return ClassListRead((), ())
         return await self.ask(
-            ReadClassList(_LEVEL, self.user, text, adding, tuple(name_columns), tuple(group_columns)),
-            ClassListRead,
+            ReadClassList(_LEVEL, self.user, text, adding, tuple(name_columns), tuple(group_columns))
         )
 
     async def partners(self) -> list[str]:
@@ -115,7 +113,7 @@ class DirectoryOperations(CommunityOperations):
         partners: list[str] = []
         while len(partners) < USERS_MAX:  # bounded, in case a broker always reports more
             query = ListPartners(_LEVEL, self.user, partners[-1] if partners else "")
-            page = await self.ask(query, Partners)
+            page = await self.ask(query)
             partners += page.partners
             if not (page.more and page.partners):
                 break

@@ -23,8 +23,8 @@ from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.notifications.weekly import next_time, wall_time_of
 from bulletin.core.operations import later as requests
 from bulletin.core.operations.later_replies import Later, SavedPage, Scheduled, ScheduledPost
-from bulletin.core.operations.replies import Amended, Noted, Posted, Result
-from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.replies import Posted, Reply
+from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.wire.publications import Published
 from bulletin.system.time_zone import local_zone
 
@@ -57,13 +57,12 @@ class LaterOperations(CommunityOperations):
     """The language of reminders, and of the notes about posts that were not sent. The default is English."""
 
     @abstractmethod
-    async def ask[AnyResult: Result](
+    async def ask[R: Reply](
         self,
-        request: Any,
-        expected: type[AnyResult],
+        request: Write[R] | Query[R],
         *,
         id: str | None = None,  # noqa: A002 - the wire's own word
-    ) -> AnyResult: ...
+    ) -> R: ...
 
     @abstractmethod
     async def received(self, sender: str, seq: int) -> Published: ...
@@ -80,7 +79,8 @@ class LaterOperations(CommunityOperations):
 
         :param channel: a channel, or the recipient of a private message.
         """
-        await self._ask_about_post(requests.SavePost(self.user, channel, "", check_seq(seq), remove), Amended)
+        request = requests.SavePost(self.user, channel, receiver="", seq=check_seq(seq), removes=remove)
+        await in_channel_or_inbox(self.ask, request, attrs.evolve(request, channel="", receiver=channel))
 
     async def remind(self, channel: str, seq: int, at: When, text: str = "") -> Scheduled:
         """Save a post, and get a note with ``text`` and a link to it later. This replaces an earlier reminder.
@@ -88,23 +88,24 @@ class LaterOperations(CommunityOperations):
         :param at: a `datetime`, which is local unless it has a zone; a `timedelta`; or seconds since the epoch.
         """
         request = requests.RemindOfPost(
-            self.user, channel, "", check_seq(seq), _seconds(at), clean_text(text), self.notes_language
+            self.user,
+            channel,
+            receiver="",
+            seq=check_seq(seq),
+            at=_seconds(at),
+            message=clean_text(text),
+            language=self.notes_language,
         )
-        return await self._ask_about_post(request, Scheduled)
-
-    async def _ask_about_post[AnyResult: Result](
-        self, request: requests.SavePost | requests.RemindOfPost, expected: type[AnyResult]
-    ) -> AnyResult:
-        private = attrs.evolve(request, channel="", receiver=request.channel)
-        return await in_channel_or_inbox(lambda each: self.ask(each, expected), request, private)
+        private = attrs.evolve(request, channel="", receiver=channel)
+        return await in_channel_or_inbox(self.ask, request, private)
 
     async def saved(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> SavedPage:
         """Return the saved posts, the latest saved first. ``before`` is the ``number`` of the last one seen."""
-        return await self.ask(requests.ListSaved(ReadLevel.LINEARIZABLE, before, limit), SavedPage)
+        return await self.ask(requests.ListSaved(ReadLevel.LINEARIZABLE, before, limit))
 
     async def later(self) -> Later:
         """Return the scheduled posts and reminders, and which posts are saved."""
-        return await self.ask(requests.ShowLater(ReadLevel.LINEARIZABLE, self.notes_language), Later)
+        return await self.ask(requests.ShowLater(ReadLevel.LINEARIZABLE, self.notes_language))
 
     # Scheduled posts
 
@@ -124,7 +125,9 @@ class LaterOperations(CommunityOperations):
         """
         reject_posts(channel, reply)
         warn_of_invalid_reply(reply)
-        request = requests.SchedulePost(self.user, channel, "", clean_text(text), 0, weekly, reply=reply)
+        request = requests.SchedulePost(
+            self.user, channel, receiver="", message=clean_text(text), at=0, is_weekly=weekly, reply=reply
+        )
         return await self._schedule(request, at, extras)
 
     async def send_later(
@@ -140,7 +143,15 @@ class LaterOperations(CommunityOperations):
         """Like `publish_later`, for a private message. One to yourself is a reminder."""
         reject_posts(user, reply)
         clock = (await self.received(user, reply)).clock if reply else 0
-        request = requests.SchedulePost(self.user, "", user, clean_text(text), 0, weekly, reply=clock)
+        request = requests.SchedulePost(
+            self.user,
+            channel="",
+            receiver=user,
+            message=clean_text(text),
+            at=0,
+            is_weekly=weekly,
+            reply=clock,
+        )
         return await self._schedule(request, at, extras)
 
     async def _schedule(self, request: requests.SchedulePost, at: When, extras: PostOptions) -> Scheduled:
@@ -149,9 +160,7 @@ class LaterOperations(CommunityOperations):
             raise Refused(Refusal(Code.INVALID_FIELD, "arquivos", Reason.WEEKLY_ATTACHMENTS), "")
         zone = _zone_of(at) if request.is_weekly else ""
         request = attrs.evolve(request, at=_seconds(at), time_zone=zone, language=self.notes_language)
-        return await self._post_with_files(
-            request, lambda ready, id_: self.ask(ready, Scheduled, id=id_), extras
-        )
+        return await self._post_with_files(request, lambda ready, id_: self.ask(ready, id=id_), extras)
 
     async def scheduled_post(self, number: int) -> ScheduledPost:
         """Return one of the scheduled posts or reminders.
@@ -180,15 +189,15 @@ class LaterOperations(CommunityOperations):
         elif at is None and post.is_weekly and post.is_stopped and post.at <= (now := time.time()):
             following = next_time(wall_time_of(post.at, post.time_zone), now)
             request = partial(request, at=following, time_zone=post.time_zone)
-        await self.ask(request() if at is None else request(at=_seconds(at), time_zone=_zone_of(at)), Noted)
+        await self.ask(request() if at is None else request(at=_seconds(at), time_zone=_zone_of(at)))
 
     async def send_scheduled(self, number: int) -> Posted:
         """Send a scheduled post now, even a stopped one. A weekly one then goes on."""
         post = await self.scheduled_post(number)
-        posted = await self.ask(requests.SendScheduled(self.user, number), Posted)
+        posted = await self.ask(requests.SendScheduled(self.user, number))
         kind = StreamKind.CHANNEL if post.channel else StreamKind.INBOX
         return attrs.evolve(posted, kind=kind, stream=post.channel or post.receiver)
 
     async def unschedule(self, number: int) -> None:
         """Cancel a scheduled post or a reminder."""
-        await self.ask(requests.UnschedulePost(self.user, number), Noted)
+        await self.ask(requests.UnschedulePost(self.user, number))

@@ -158,7 +158,7 @@ class PostUploader:
             return data
 
         async def ask(request: Upload) -> None:
-            stored = await retry_in_handler(self._link, partial(self._link.ask, request, PieceStored))
+            stored = await retry_in_handler(self._link, partial(self._link.ask, request))
             if stored.quota:
                 self._quota_warning = stored
 

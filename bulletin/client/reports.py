@@ -5,15 +5,7 @@ from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.operations.replies import Noted
-from bulletin.core.operations.reports import (
-    CloseReport,
-    ListReports,
-    Report,
-    Reported,
-    ReportList,
-    ReportPost,
-)
+from bulletin.core.operations.reports import CloseReport, ListReports, Report, Reported, ReportPost
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published
 
@@ -48,14 +40,14 @@ class ReportOperations(CommunityOperations):
         request = ReportPost(
             self.user, "" if channel == self.user else channel, check_seq(seq), reason, to_administrators
         )
-        return await self.ask(request, Reported)
+        return await self.ask(request)
 
     async def reports(self) -> list[Report]:
         """Return the open reports that the user reviews, oldest first. `read_file` reads their files."""
         found: list[Report] = []
         while True:
             after = found[-1].id if found else 0
-            page = await self.ask(ListReports(ReadLevel.LINEARIZABLE, self.user, after), ReportList)
+            page = await self.ask(ListReports(ReadLevel.LINEARIZABLE, self.user, after))
             found += page.reports
             if not (page.more and page.reports and found[-1].id > after):
                 return found
@@ -63,4 +55,4 @@ class ReportOperations(CommunityOperations):
     async def close_report(self, report: Report | int, *, delete: bool = False) -> None:
         """Dismiss a report, or ``delete`` its post. The other reports of its ``case`` are closed too."""
         id_ = report.id if isinstance(report, Report) else report
-        await self.ask(CloseReport(self.user, id_, delete), Noted)
+        await self.ask(CloseReport(self.user, id_, delete))

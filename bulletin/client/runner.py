@@ -150,7 +150,7 @@ async def _open_board(options: LibraryOptions, password: str | None) -> AsyncIte
         renewal = LoginRenewal(program, board.link, Config(options.environment))
         await renewal.renew_if_due()
         renewal.start()
-        logout = SetSetting(board.user, TOKEN, "", token_id(token), None)
+        logout = SetSetting(board.user, TOKEN, which=token_id(token), value=None)
         try:
             yield board
         finally:

@@ -15,7 +15,6 @@ from bulletin.core.board.text import validation
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.operations.basics import ListChannels
-from bulletin.core.operations.replies import ChannelNames
 from bulletin.core.operations.space_replies import Space, SpaceList
 from bulletin.core.operations.spaces import SPACES_PER_PAGE, ListSpaces
 from bulletin.core.operations.table import ReadLevel
@@ -61,7 +60,7 @@ async def unavailable_names(board: SpaceOperations, names: Iterable[str]) -> set
 async def _look_up(board: SpaceOperations, names: Iterable[str], level: ReadLevel) -> list[SpaceList]:
     wanted = tuple(filter(is_valid_name, sorted(set(names))))
     return [
-        await board.ask(ListSpaces(level, board.user, wanted[start : start + SPACES_PER_PAGE]), SpaceList)
+        await board.ask(ListSpaces(level, board.user, wanted[start : start + SPACES_PER_PAGE]))
         for start in range(0, len(wanted), SPACES_PER_PAGE)
     ]
 
@@ -207,7 +206,7 @@ async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = F
     names, level = SpaceNames(), ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
     while len(names.readable) < LISTED_CHANNELS_MAX:  # A broker might always report more.
         after = names.readable[-1] if names.readable else None
-        page = await board.ask(ListChannels(level, after, mine=True), ChannelNames)
+        page = await board.ask(ListChannels(level, after, mine=True))
         names.readable += page.names
         for channel, space in page.spaces.items():
             label = page.space_titles.get(space, space)
@@ -228,7 +227,7 @@ async def resolve_path(board: TrashOperations, path: str, level: ReadLevel) -> s
         names.add(space)
     await _add_other_spaces(board, names, [path], level)
     for name in filter(is_valid_name, sorted(names.spellings(path))):
-        named = await board.ask(ListChannels(level, mine=True, which=name), ChannelNames)
+        named = await board.ask(ListChannels(level, mine=True, which=name))
         names.readable += set(named.names).difference(names.readable, names.managed)
     return names.resolve(path)
 
@@ -249,7 +248,7 @@ async def _add_unlisted(board: TrashOperations, names: SpaceNames, paths: list[s
     """Add the readings of these paths that the user can't read: trashed channels, and other people's."""
     unresolved = {folded(path.removeprefix("#")) for path in paths if not names.resolve(path)}
     for path in filter(is_valid_name, paths):
-        named = await board.ask(ListChannels(ReadLevel.LINEARIZABLE, which=path), ChannelNames)
+        named = await board.ask(ListChannels(ReadLevel.LINEARIZABLE, which=path))
         names.managed.update(set(named.names).difference(names.readable))
     if (unresolved or names.managed) and not (await board.settings(mine=True))[ADMINISTRATOR]:
         names.managed.clear()

@@ -21,8 +21,8 @@ from bulletin.core.board.settings import (
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations import space_replies as replies, spaces as requests
 from bulletin.core.operations.english import wire_value
-from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
-from bulletin.core.operations.replies import Noted, Webhook
+from bulletin.core.operations.removal import PreviewRemoval
+from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 
@@ -86,17 +86,17 @@ class SpaceOperations(DirectoryOperations):
         first, *rest = _role_batches(others, self.user)
         listed = tuple(requests.SpaceChannel(title, _wire_kind(kind)) for title, kind in channels.items())
         request = requests.CreateSpace(self.user, name, listed, language, without_me=not join, **first)
-        created = await self.ask(request, replies.SpaceEntered)
+        created = await self.ask(request)
         left_out = created.left_out
         for batch in rest:
-            added = await self.ask(requests.SetRoles(self.user, name, **batch), replies.RolesChanged)
+            added = await self.ask(requests.SetRoles(self.user, name, **batch))
             left_out += added.left_out
         return replies.SpaceEntered(created.space, created.channels, left_out=left_out)
 
     async def add_space_channel(self, space: str, title: str, kind: str = "chat") -> str:
         """Create a channel in a space, and return its name."""
         request = requests.AddSpaceChannel(self.user, space, title, _wire_kind(kind))
-        return (await self.ask(request, replies.SpaceChannelAdded)).channel
+        return (await self.ask(request)).channel
 
     async def set_roles(
         self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False, keep_webhooks: bool = False
@@ -112,7 +112,7 @@ class SpaceOperations(DirectoryOperations):
         total = replies.RolesChanged(0)
         for batch in _role_batches(await self._resolve_users(roles), self.user):
             request = requests.SetRoles(self.user, space, adopts=adopt, keeps_webhooks=keep_webhooks, **batch)
-            result = await self.ask(request, replies.RolesChanged)
+            result = await self.ask(request)
             total = replies.RolesChanged(total.changed + result.changed, total.left_out + result.left_out)
         return total
 
@@ -127,12 +127,12 @@ class SpaceOperations(DirectoryOperations):
         for start in range(0, len(users) or 1, requests.ROLES_PER_REQUEST_MAX):
             batch = users[start : start + requests.ROLES_PER_REQUEST_MAX]
             request = PreviewRemoval(_LEVEL, self.user, channel, batch, str(wire_value(ROLE, role) or ""))
-            found += (await self.ask(request, RemovalPreview)).webhooks
+            found += (await self.ask(request)).webhooks
         return found
 
     async def reset_space(self, space: str) -> None:
         """Remove a space's mutes, retention limits and non-owners' webhooks, as an administrator."""
-        await self.ask(requests.SetRoles(self.user, space, resets=True), replies.RolesChanged)
+        await self.ask(requests.SetRoles(self.user, space, resets=True))
 
     async def spaces(
         self, names: Iterable[str] | None = None, *, everything: bool = False, local: bool = False
@@ -146,13 +146,13 @@ class SpaceOperations(DirectoryOperations):
                 request = requests.ListSpaces(
                     level, self.user, wanted[start : start + requests.SPACES_PER_PAGE]
                 )
-                found += (await self.ask(request, replies.SpaceList)).spaces
+                found += (await self.ask(request)).spaces
             return found
         while True:
             request = requests.ListSpaces(
                 level, self.user, None, everything, found[-1].name if found else None
             )
-            page = await self.ask(request, replies.SpaceList)
+            page = await self.ask(request)
             found += page.spaces
             if not (page.more and page.spaces and page.spaces[-1].name > (request.after or "")):
                 return found
@@ -165,11 +165,11 @@ class SpaceOperations(DirectoryOperations):
 
     async def space_members(self, space: str) -> replies.SpaceMembers:
         """Return a space's owners, moderators and members."""
-        return await self.ask(requests.ListSpaceMembers(_LEVEL, self.user, space), replies.SpaceMembers)
+        return await self.ask(requests.ListSpaceMembers(_LEVEL, self.user, space))
 
     async def check_move(self, channel: str, space: str) -> replies.MovePreview:
         """Return who would gain and lose access if a private channel moved into a space."""
-        return await self.ask(requests.CheckMove(_LEVEL, self.user, channel, space), replies.MovePreview)
+        return await self.ask(requests.CheckMove(_LEVEL, self.user, channel, space))
 
     async def move_channel(self, channel: str, space: str | None, *, keep_webhooks: bool = False) -> None:
         """Move a private channel into a space. With None it moves out, and keeps a copy of the roster.
@@ -184,7 +184,7 @@ class SpaceOperations(DirectoryOperations):
 
     async def archive_space(self, space: str, archived: bool = True) -> None:
         """Make a space's channels read-only and suspend its links, or undo that."""
-        await self.ask(SetSetting(self.user, ARCHIVED, space, "", archived or None, whole_space=True), Noted)
+        await self.ask(SetSetting(self.user, ARCHIVED, space, value=archived or None, whole_space=True))
 
     async def create_join_link(
         self, space: str, days: int | None = None, *, replace: bool = False
@@ -197,7 +197,7 @@ class SpaceOperations(DirectoryOperations):
         if not isinstance(key, str):
             raise wrong_type("a key or a URL, such as link.address", key)
         request = requests.JoinSpace(self.user, key.strip().rpartition(f"#{LinkKind.JOIN}=")[2])
-        return await self.ask(request, replies.SpaceEntered)
+        return await self.ask(request)
 
     async def allow_inviting(self, user: str, allowed: bool = True) -> None:
         """Let a user's join links create accounts on an invite-only board, or stop that."""

@@ -480,12 +480,16 @@ class PostChangeTests(CoreCommandTestCase):
             self.last_request(requests.EditPost), requests.EditPost("ana", False, "geral", 3, "Boa noite")
         )
         self.run_command("delete", "bia", "4")
-        self.assertEqual(self.last_request(requests.EditPost), requests.EditPost("ana", True, "bia", 4, ""))
+        self.assertEqual(
+            self.last_request(requests.EditPost), requests.EditPost("ana", True, "bia", 4, message="")
+        )
         self.run_command("delete", "BIA", "5")
-        self.assertEqual(self.last_request(requests.EditPost), requests.EditPost("ana", True, "bia", 5, ""))
+        self.assertEqual(
+            self.last_request(requests.EditPost), requests.EditPost("ana", True, "bia", 5, message="")
+        )
         self.run_command("delete", "GERAL", "6")
         self.assertEqual(
-            self.last_request(requests.EditPost), requests.EditPost("ana", False, "geral", 6, "")
+            self.last_request(requests.EditPost), requests.EditPost("ana", False, "geral", 6, message="")
         )
         self.run_command("delete", "gerla", "4", status=1)
         self.assertIn("geral", " ".join(self.screen.stderr_lines))

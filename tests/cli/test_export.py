@@ -61,10 +61,10 @@ class ExportTests(CommandTestCase):
             self.board.until(lambda: bodies)
             return replies.read(bodies[0]).result
 
-        while administer(EraseUser("", user)).more:
+        while administer(EraseUser(user="", author=user)).more:
             pass
         posts = administer(ListUserPosts(ReadLevel.LINEARIZABLE, user)).posts
-        administer(EraseUser("", user, tuple((post.stream, post.seq) for post in posts)))
+        administer(EraseUser(user="", author=user, posts=tuple((post.stream, post.seq) for post in posts)))
 
     def test_place_that_cannot_be_written_is_named(self):
         (self.folder / "file").touch()

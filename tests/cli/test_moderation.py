@@ -64,7 +64,7 @@ class ModerationTests(CoreCommandTestCase):
         self.run_command("channel", "geral", "title", "Turma", "A")
         self.assertEqual(
             self.last_request(setting_requests.SetSetting),
-            setting_requests.SetSetting("ana", TITLE, "geral", "", "Turma A"),
+            setting_requests.SetSetting("ana", TITLE, "geral", value="Turma A"),
         )
         self.patch(sys, "stdin", None)
         self.run_command("channel", "geral", "delete", status=1)

@@ -16,10 +16,10 @@ class DirectLink:
         ids = count()
         self.caller = SimpleNamespace(token=None, next_id=lambda: f"id{next(ids)}")
 
-    async def ask(self, request, expected, id=None):  # noqa: A002 - as in BoardConnection
+    async def ask(self, request, id=None):  # noqa: A002 - as in BoardConnection
         body = request_codec.write(request, clock=0, timestamp=1.0, id=id, token=self.caller.token)
         result = replies.read(self._core.answer(body)).result
         if isinstance(result, Refusal):
             raise Refused(result, "")
-        assert isinstance(result, expected)
+        assert isinstance(result, request.operation.result)
         return result

@@ -13,7 +13,7 @@ class SecretTests(SynchronousTestCase):
     def test_post_carries_the_default_edit_secret_only_if_its_id_looks_library_generated(self):
         sent = []
 
-        async def echo(request, _expected, **options):
+        async def echo(request, **options):
             sent.append(request)
             return Posted(options["id"], 1, Receipt(1, 1, b""))
 
@@ -30,7 +30,7 @@ class ListTests(SynchronousTestCase):
         self.pages = 0
         self.board = Board(SimpleNamespace(ask=self.page_of_three), "robo")
 
-    async def page_of_three(self, request, _expected, **_options):
+    async def page_of_three(self, request, **_options):
         self.pages += 1
         rest = self.NAMES[self.NAMES.index(request.after) + 1 if request.after else 0 :]
         return SimpleNamespace(names=rest[:3], seqs=(0,) * len(rest[:3]), more=len(rest) > 3)

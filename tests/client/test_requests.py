@@ -42,9 +42,13 @@ class RequestCase(SynchronousTestCase):
         self.link.reader.skips_bulk_deleted = True
         self.board = Board(self.link, "ana", default_secret="secret")
 
-    async def ask(self, request, expected, **_options):
+    async def ask(self, request, **_options):
         self.sent.append(request)
-        empty = POSTED if expected is replies.Posted else MagicMock(more=False, settings={}, posts=())
+        empty = (
+            POSTED
+            if request.operation.result is replies.Posted
+            else MagicMock(more=False, settings={}, posts=())
+        )
         answer = self.answers.pop(0) if self.answers else empty
         if isinstance(answer, Exception):
             raise answer
@@ -81,9 +85,9 @@ class ArgumentTests(RequestCase):
                 board.search("oi", channel="c", before=9, limit=3, local=True, close_matches=True),
                 basics.SearchCloseMatches(LOCAL, "ana", "oi", "c", 9, 3, utc_offset=ANY),
             ),
-            (board.settings(), ShowSettings(LINEARIZABLE, "ana", "")),
+            (board.settings(), ShowSettings(LINEARIZABLE, "ana")),
             (board.settings("c", mine=True), ShowSettings(*c, mine=True)),
-            (board.groups(local=True), ShowSettings(LOCAL, "ana", "", mine=True)),
+            (board.groups(local=True), ShowSettings(LOCAL, "ana", mine=True)),
             (board.files("c", before=9, limit=3), channels.ListFiles(*c, 9, 3)),
             (board.reply_counts("c", since=2, before=9), channels.CountReplies(*c, 2, 9)),
             (
@@ -149,14 +153,14 @@ class ArgumentTests(RequestCase):
             ),
             (
                 board.set_up("k", "p", board_name="B", policy="convite"),
-                people.SetUp("ana", "k", "p", "", "B", "convite"),
+                people.SetUp("ana", "k", "p", device="", board_name="B", policy="convite"),
             ),
             (board.reset_password("k", "p", device="d"), people.ResetPassword("ana", "k", "p", "d")),
             (board.revoke_link("id", "s"), people.RevokeLink("ana", "id", "s")),
             (board.accept_invitation("k"), teachers.AcceptInvitation("ana", "k")),
             (board.join_space(" https://b/#join=k\n"), spaces.JoinSpace("ana", "k")),
             (board.add_space_channel("c", "T", "discussion"), spaces.AddSpaceChannel(*c, "T", "chat")),
-            (board.archive_space("c", False), SetSetting("ana", ANY, "c", "", None, whole_space=True)),
+            (board.archive_space("c", False), SetSetting("ana", ANY, "c", value=None, whole_space=True)),
         )
 
     def test_links(self):

@@ -32,7 +32,12 @@ def random_writes(rng):
         channel, flag, until = rng.choice("abcd"), rng.choice((True, None)), rng.choice((1.0, 1e10, 1e10))
         role = draft_change("papel", channel, other, rng.choice(("dono", "membro", None)))
         invitation = CreateLink(
-            "", LinkKind.INVITE, "g" * 22, for_guests=True, channels=(channel,), guest_until=until
+            user="",
+            kind=LinkKind.INVITE,
+            key="g" * 22,
+            for_guests=True,
+            channels=(channel,),
+            guest_until=until,
         )
         by_operator = (
             draft_change("politica", "", "", rng.choice(("contas", *["convite"] * 5))),

@@ -197,7 +197,7 @@ class AgreementTests(SynchronousTestCase):
         verdicts = {True: 0, False: 0}
         for _ in range(1500):
             history = RecordedBoard()
-            history.write("c", CreateChannel("", "x"), -9, -8)
+            history.write("c", CreateChannel(user="", channel="x"), -9, -8)
             for number in range(rng.randint(1, 7)):
                 invoked = number + rng.uniform(-2, 1)
                 returned = invoked + rng.uniform(0, 3)
@@ -265,7 +265,7 @@ class AgreementTests(SynchronousTestCase):
 class AnomaliesTests(SynchronousTestCase):
     def setUp(self):
         self.history = history = RecordedBoard()
-        history.write("1", CreateChannel("", "x"), 0, 1)
+        history.write("1", CreateChannel(user="", channel="x"), 0, 1)
         history.write("2", Publish("ana", "x", "t"), 2, 3)
         history.write("3", Publish("ana", "y", "t"), 4, 5)
         self.page = History(LINEARIZABLE, PageQuery(StreamKind.CHANNEL, "x", None, None, None, 500))
@@ -402,11 +402,11 @@ class EmptyPageTests(SynchronousTestCase):
     def read(self, answer, invoked, returned, *, level=ReadLevel.LOCAL, begins=True):
         """Return the anomalies for a page read at a position before its channel was created."""
         history = RecordedBoard()
-        history.write("a", CreateChannel("", "y"), 0, 1)
+        history.write("a", CreateChannel(user="", channel="y"), 0, 1)
         query = History(level, PageQuery(StreamKind.CHANNEL, "x", None, 0, None, 500))
         history.reads.append(ReadCall(query, invoked, returned, answer, history.position))
         if begins:
-            history.write("b", CreateChannel("", "x"), 5, 6)
+            history.write("b", CreateChannel(user="", channel="x"), 5, 6)
             history.write("c", Publish("ana", "x", "t"), 7, 8)
         return history.kinds()
 

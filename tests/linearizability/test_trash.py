@@ -29,7 +29,7 @@ def random_writes(rng, count):
     for user in USERS:
         token = NewToken(b"", b"verifier", user.encode().hex(), "", 1e10, "")
         yield user, AuthMethod.UNAUTHENTICATED, LOGIN.draft("", token)
-    yield *OPERATOR, SetSetting("", settings.ADMINISTRATOR, "", "root", True).draft()
+    yield *OPERATOR, SetSetting(user="", what=settings.ADMINISTRATOR, which="root", value=True).draft()
     for _ in range(count):
         user, channel = rng.choice(("ana", *USERS)), rng.choice(("turma", "turma-canal", "sala"))
         flag, is_whole = rng.choice((True, None)), (channel == "turma") == (rng.random() < 0.9)
@@ -42,11 +42,11 @@ def random_writes(rng, count):
             MoveToTrash(user, channel, is_whole),
             RestoreFromTrash(user, channel),
             DeleteTrashed(user, channel),
-            SetSetting(user, rng.choice((settings.REMOVED, settings.PRIVATE)), channel, "", flag),
-            SetSetting(user, settings.ARCHIVED, channel, "", flag, whole_space=is_whole),
-            SetSetting(user, settings.SPACE, "sala", "", flag and "turma"),
+            SetSetting(user, rng.choice((settings.REMOVED, settings.PRIVATE)), channel, value=flag),
+            SetSetting(user, settings.ARCHIVED, channel, value=flag, whole_space=is_whole),
+            SetSetting(user, settings.SPACE, "sala", value=flag and "turma"),
             SetSetting(user, settings.MUTED, channel, "ana", 60 if rng.random() < 0.2 else None),
-            SetSetting(user, settings.CHANNEL_LIMIT, "", "", rng.choice((1, None, None))),
+            SetSetting(user, settings.CHANNEL_LIMIT, value=rng.choice((1, None, None))),
         )
         yield user, user.encode(), rng.choice(requests).draft()
         if rng.random() < 0.2:

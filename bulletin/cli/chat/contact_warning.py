@@ -9,7 +9,7 @@ from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.settings import CONTACT_EVERYBODY, CONTACT_RULE
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.operations.contact import CheckContact, ContactChecked
+from bulletin.core.operations.contact import CheckContact
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 
@@ -56,7 +56,7 @@ class ContactWarning:
         with suppress(Refused, NoAnswer, UserError):  # sending the message reports these
             partner = typed and await board.resolve_name(typed, board.names.users)
             query = CheckContact(ReadLevel.LINEARIZABLE, board.user, channel, partner)
-            verdict = await board.ask(query, ContactChecked)
+            verdict = await board.ask(query)
             if destination == self._destination:
                 self._is_denied = not verdict.is_allowed
                 board.renderer.redraw()

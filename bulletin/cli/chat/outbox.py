@@ -206,7 +206,7 @@ class Outbox:
             entry = next(iter(self.entries.values()))
             outcome: Reply | Refused
             try:
-                outcome = await self._board.retry(partial(self._board.ask, entry.request, Reply, id=entry.id))
+                outcome = await self._board.retry(partial(self._board.ask, entry.request, id=entry.id))
             except NoAnswer:
                 self._board.report_timeout()
                 return

@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS, Present
-from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, Changes, ListChanges
+from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, ListChanges
 from bulletin.core.operations.table import ReadLevel
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
@@ -37,9 +37,7 @@ class Presence:
         """Return the users with a recent heartbeat, in alphabetical order."""
         link, users = self._client.link, {*self._last_heard, self._client.board.user}
         if link.caller.token:  # an invite-only board publishes no heartbeats
-            users.update(
-                (await link.ask(ListChanges(ReadLevel.LOCAL, online=ONLINE_SECONDS_MAX), Changes)).online
-            )
+            users.update((await link.ask(ListChanges(ReadLevel.LOCAL, online=ONLINE_SECONDS_MAX))).online)
         return sorted(users, key=str.casefold)
 
     def _tick(self) -> None:

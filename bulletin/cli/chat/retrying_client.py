@@ -21,7 +21,7 @@ from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.directory import FindPeople, PeopleFound
 from bulletin.core.operations.people_replies import People
-from bulletin.core.operations.replies import ChannelNames, PublishedPage, Result
+from bulletin.core.operations.replies import PublishedPage, Reply
 from bulletin.core.operations.table import Query, ReadLevel, Write
 from bulletin.core.operations.threads import ThreadList
 from bulletin.i18n import UserError
@@ -129,13 +129,13 @@ class RetryingClient(Board):
 
     # Names
 
-    async def ask[AnyResult: Result](
+    async def ask[R: Reply](
         self,
-        request: Write | Query,
-        expected: type[AnyResult],
+        request: Write[R] | Query[R],
+        expected: type[R] | None = None,
         *,
         id: str | None = None,  # noqa: A002 - the wire's own word
-    ) -> AnyResult:
+    ) -> R:
         """Send a request. Cache the people in its result, and the authors of the posts in it."""
         result = await super().ask(request, expected, id=id)
         if isinstance(result, PeopleFound | People):
@@ -179,7 +179,7 @@ class RetryingClient(Board):
         for name in dict.fromkeys(map(normalize_name, (typed, typed.lstrip("#@")))):
             with suppress(Refusal):  # no channel has an invalid name
                 query = ListChannels(ReadLevel.LINEARIZABLE, which=validation.name(name, "qual"))
-                known.update(dict.fromkeys((await self.ask(query, ChannelNames)).names))
+                known.update(dict.fromkeys((await self.ask(query)).names))
         if known.resolve(typed) is None:
             await self.load_own_channels()
 
@@ -190,7 +190,7 @@ class RetryingClient(Board):
 
     async def search_users(self, **selector: Any) -> PeopleFound:
         """Add those whom a `FindPeople` selects to the name cache."""
-        return await self.ask(FindPeople(ReadLevel.LINEARIZABLE, self.user, **selector), PeopleFound)
+        return await self.ask(FindPeople(ReadLevel.LINEARIZABLE, self.user, **selector))
 
     async def load_matches(self, typed: str, channel: str = "") -> None:
         """Cache the users who complete a typed name, with the board's ranking. Failures are ignored."""

@@ -44,7 +44,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
 from bulletin.core.input_checks.yes_no import YES_ANSWERS
 from bulletin.core.operations.basics import ListChannels
-from bulletin.core.operations.replies import ChannelNames, LoggedIn
+from bulletin.core.operations.replies import LoggedIn
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.utf8 import normalize_line_breaks
 from bulletin.i18n import UserError
@@ -226,7 +226,7 @@ class Session:
         show, channel = self.show, None
         if self.subscriptions.is_newcomer:  # anybody else has left their channels, or lost them
             with suppress(Refused, NoAnswer):  # the user can still choose one
-                listed = await self.board.ask(ListChannels(ReadLevel.LINEARIZABLE, mine=True), ChannelNames)
+                listed = await self.board.ask(ListChannels(ReadLevel.LINEARIZABLE, mine=True))
                 channel = obvious_channel(listed, show.groups)
         show.notice(
             N_("Type {join} to choose a channel, or {help} for all commands."),

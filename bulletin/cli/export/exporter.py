@@ -25,8 +25,8 @@ from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.operations.bots import ListUpdates, Updates, split_cursor
-from bulletin.core.operations.directory import FOUND_MAX, FindPeople, PeopleFound
+from bulletin.core.operations.bots import ListUpdates, split_cursor
+from bulletin.core.operations.directory import FOUND_MAX, FindPeople
 from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
@@ -83,7 +83,7 @@ async def export(host: CommandRunner, names: Sequence[str], to: Path, space: Seq
 async def _open_directory(host: CommandContext, root: Path) -> ExportDirectory:
     board = host.board
     # A cursor has the board's id, and every reader gets one, also over HTTP.
-    board_id, _ = split_cursor((await board.ask(ListUpdates(ReadLevel.LINEARIZABLE), Updates)).cursor)
+    board_id, _ = split_cursor((await board.ask(ListUpdates(ReadLevel.LINEARIZABLE))).cursor)
     directory = ExportDirectory(root, ",".join(sorted(board.link.settings.addresses)), board.user, board_id)
     if directory.moved_to:
         message = N_(
@@ -223,7 +223,7 @@ class Exporter:
         """Fetch the display names of the people near the user."""
         board = self._host.board
         query = FindPeople(ReadLevel.LINEARIZABLE, board.user, near=True, limit=FOUND_MAX)
-        near = await board.ask(query, PeopleFound)
+        near = await board.ask(query)
         self._learn(near.people)
         self._knows_everybody = not near.more
 

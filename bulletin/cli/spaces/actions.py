@@ -26,7 +26,6 @@ from bulletin.client.space_names import fetch_space_names
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, ROLE
 from bulletin.core.errors import N_
 from bulletin.core.operations.english import VALUES
-from bulletin.core.operations.space_replies import SpaceList
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
@@ -259,7 +258,7 @@ async def allow_invites(
     people, _ = await _people(client, _with_stdin(client, words), removes=not allowed, **choice)
     if not allowed and (await client.board.settings(mine=True))[ADMINISTRATOR]:
         leaving = [each.name for each in people if each.may_invite and not each.is_administrator]
-        await warn_before_revocation(client.show, lambda query: client.board.ask(query, SpaceList), leaving)
+        await warn_before_revocation(client.show, client.board.ask, leaving)
     if dry_run:
         changing = [each.name for each in people if each.may_invite != allowed]
         _show_dry_run(client, changing, may_invite=allowed)

@@ -50,8 +50,8 @@ from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.operations.people import ListPeople
-from bulletin.core.operations.people_replies import People, Person
-from bulletin.core.operations.space_replies import Space, SpaceList
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.spaces import ListSpaces
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
@@ -163,7 +163,7 @@ class Sync:
         """Return the accepted spaces' plans, and the name, reason and explanation of each refused one."""
         board = self.client.board
         spaces = {space.name: space for space in await board.spaces(everything=True)}
-        limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()), SpaceList)
+        limits = await board.ask(ListSpaces(ReadLevel.LINEARIZABLE, board.user, ()))
         new = NewSpaces(await board.channels(), accounts, spaces.values(), limits.channel_room or 0)
         unavailable = await unavailable_names(board, {row.space for row in enrolments.rows} - spaces.keys())
         trashed = {folded(name) for each in await board.trashed() for name in each.channels}
@@ -287,7 +287,7 @@ async def _load_accounts(board: Board) -> Accounts:
     claimed: dict[str, str] = {}
     while True:
         after = people[-1].name if people else None
-        page = await board.ask(ListPeople(ReadLevel.LINEARIZABLE, board.user, after=after), People)
+        page = await board.ask(ListPeople(ReadLevel.LINEARIZABLE, board.user, after=after))
         people += page.people
         unverified.update(page.unverified)
         claimed.update((each.user, each.name) for each in page.claimed)

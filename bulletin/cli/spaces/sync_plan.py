@@ -128,7 +128,7 @@ class NewSpaces:
 
     def reserve(self, name: str) -> str:
         """Count a new space, or return why it is refused."""
-        needed = len(CreateSpace("", name).new_channels())
+        needed = len(CreateSpace(user="", space=name).new_channels())
         if self.titled(name):
             return "title"
         if folded(name) in self._channels or skeleton(name) in self._skeletons:

@@ -56,9 +56,9 @@ class AccountList(Reply):
     file_bytes: Annotated[int, Field("file_bytes", Integer(0, CLOCK_MAX), 0)] = 0
 
 
-@operation("listar contas", "accounts", result=AccountList, budget=budgets.NAMES)
+@operation("listar contas", "accounts", budget=budgets.NAMES)
 @value
-class ListAccounts(Query):
+class ListAccounts(Query[AccountList]):
     """A request for the accounts after the user ``after``. Only a server's control socket accepts it."""
 
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None

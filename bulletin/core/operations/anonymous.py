@@ -39,9 +39,9 @@ def _neutral_name(name: str, number: int) -> str:
     return f"{number}{extension[0] if extension else ''}"
 
 
-@operation("perguntar anonimamente", "ask_anonymously", result=Posted, budget=budgets.WRITE)
+@operation("perguntar anonimamente", "ask_anonymously", budget=budgets.WRITE)
 @value
-class AskAnonymously(WriteWithFiles):
+class AskAnonymously(WriteWithFiles[Posted]):
     """A request to begin a thread under a pseudonym. With ``reply``, its asker follows up.
 
     :param files: they are renamed, so ``Ana Souza.pdf`` becomes ``1.pdf``. Their ids must be random.
@@ -77,9 +77,9 @@ class AskerRevealed(Reply):
     asker: Annotated[str, Field("autor asker", validation.name)]
 
 
-@operation("revelar autor", "reveal_asker", result=AskerRevealed, budget=budgets.WRITE)
+@operation("revelar autor", "reveal_asker", budget=budgets.WRITE)
 @value
-class RevealAsker(Write):
+class RevealAsker(Write[AskerRevealed]):
     """A request to look up the author of an anonymous post, as staff. The audit log omits that name."""
 
     user: Annotated[str, OPTIONAL_USER]

@@ -124,7 +124,7 @@ _DEVICE_KEY: Final = Field("chave_aparelho device_key", validation.secret, None)
 
 
 @value
-class PasswordLogin(Write):
+class PasswordLogin(Write[LoggedIn]):
     """A request to log in with a password. If the user has no password yet, this sets it.
 
     :param password: the current password; None for an administrator on a server's machine, who doesn't need
@@ -167,14 +167,13 @@ def _read_login(fields: Fields) -> Write:
     "login",
     "login",
     "register_user",
-    result=LoggedIn,
     budget=budgets.WRITE,
     read=_read_login,
     described_by=PasswordLogin,
     summary="Log in, and register a new name. With `password`, get a token; the first such login sets it.",
 )
 @value
-class Login(Write):
+class Login(Write[LoggedIn]):
     """A request to log in without a password. The first login registers the user.
 
     :param careful: whether to refuse a new name that differs from an existing one only in case. Other writes
@@ -204,9 +203,9 @@ class Login(Write):
 PasswordLogin.operation = Login.operation
 
 
-@operation("listar usuarios", "users", "listar", result=UserNames, budget=budgets.NAMES)
+@operation("listar usuarios", "users", "listar", budget=budgets.NAMES)
 @value
-class ListUsers(Query):
+class ListUsers(Query[UserNames]):
     """A request for the users in order of registration, starting after the name ``after`` if it is given."""
 
     after: Annotated[str | None, _AFTER] = None
@@ -223,12 +222,11 @@ def _read_new_channel(fields: Fields) -> CreateChannel:
     "cadastrar canal",
     "channel",
     "cadastrarCanal",
-    result=ChannelCreated,
     budget=budgets.WRITE,
     read=_read_new_channel,
 )
 @value
-class CreateChannel(Write):
+class CreateChannel(Write[ChannelCreated]):
     """A request to create a channel. ``private``, and one of ``announcements`` and ``threads``, need a token."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -250,11 +248,9 @@ class CreateChannel(Write):
         return [self.channel] if has_settings and outcome.rows else []
 
 
-@operation(
-    "listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames, budget=budgets.NAMES
-)
+@operation("listar canais", "channels", "listarCanal", "list_channels", budget=budgets.NAMES)
 @value
-class ListChannels(Query):
+class ListChannels(Query[ChannelNames]):
     """A request for the channels in order of creation, starting after the name ``after`` if it is given.
 
     :param mine: whether to list only the channels that the user may read.
@@ -266,9 +262,9 @@ class ListChannels(Query):
     which: Annotated[str, WHICH] = ""
 
 
-@operation("publicar mensagem", "publish", result=Posted, budget=budgets.WRITE)
+@operation("publicar mensagem", "publish", budget=budgets.WRITE)
 @value
-class Publish(WriteWithFiles):
+class Publish(WriteWithFiles[Posted]):
     """A request to post to a channel."""
 
     user: Annotated[str, USER]
@@ -286,9 +282,9 @@ class Publish(WriteWithFiles):
         return [ChannelName(self.channel, "canal"), UserName(self.user, "user", may_create=True)]
 
 
-@operation("enviar mensagens para um usuario especifico", "message", result=Posted, budget=budgets.WRITE)
+@operation("enviar mensagens para um usuario especifico", "message", budget=budgets.WRITE)
 @value
-class Send(WriteWithFiles):
+class Send(WriteWithFiles[Posted]):
     """A request to send a private message. Here ``reply`` is the ``clock`` of a message, not its ``seq``."""
 
     user: Annotated[str, _SENDER]
@@ -361,13 +357,12 @@ def _read_history(fields: Fields) -> History:
     "history",
     "history_channel",
     "history_messages",
-    result=PublishedPage,
     budget=budgets.PAGE,
     read=_read_history,
     extra_fields=(("channel", OPTIONAL_CHANNEL), ("user", OPTIONAL_USER), *PAGE_FIELDS),
 )
 @value
-class History(Query):
+class History(Query[PublishedPage]):
     """A request for one page of ``channel``, of the inbox of ``user``, or of their conversation ``with`` another."""
 
     query: PageQuery
@@ -375,9 +370,9 @@ class History(Query):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("buscar", "search", result=PublishedPage, budget=budgets.SEARCH)
+@operation("buscar", "search", budget=budgets.SEARCH)
 @value
-class Search(Query):
+class Search(Query[PublishedPage]):
     """A request for the posts that match a text, newest first.
 
     :param user: the user whose private messages are searched too, or empty.
@@ -400,7 +395,7 @@ class Search(Query):
     )
 
 
-@operation("buscar parecidas", "close_matches", result=PublishedPage, budget=budgets.CANDIDATES)
+@operation("buscar parecidas", "close_matches", budget=budgets.CANDIDATES)
 @value
 class SearchCloseMatches(Search):
     """A request for the posts that resemble a text, the best first. Filters and quotations must still match.
@@ -427,7 +422,6 @@ def _read_edit(message: Field | None, fields: Fields) -> EditPost:
 @operation(
     "apagar",
     "delete",
-    result=Amended,
     budget=budgets.WRITE,
     read=partial(_read_edit, None),
     extra_fields=_PLACE_OF_POST,
@@ -437,7 +431,6 @@ def _read_edit(message: Field | None, fields: Fields) -> EditPost:
 @operation(
     "editar",
     "edit",
-    result=Amended,
     budget=budgets.WRITE,
     read=partial(_read_edit, MESSAGE),
     extra_fields=(*_PLACE_OF_POST, ("text", MESSAGE)),
@@ -445,7 +438,7 @@ def _read_edit(message: Field | None, fields: Fields) -> EditPost:
     summary="Edit a post in `channel`, or a private message to `dst`.",
 )
 @value
-class EditPost(Write):
+class EditPost(Write[Amended]):
     """A request to edit or delete a post.
 
     :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
@@ -480,14 +473,13 @@ def _read_reaction(fields: Fields) -> React:
 @operation(
     "reagir",
     "react",
-    result=Amended,
     budget=budgets.WRITE,
     read=_read_reaction,
     extra_fields=_PLACE_OF_POST,
     commit_delay=VISIBLE_DELAY_SECONDS,
 )
 @value
-class React(Write):
+class React(Write[Amended]):
     """A request to add or remove an emoji reaction, in ``channel`` or on a private message to ``dst``.
 
     :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
@@ -514,9 +506,9 @@ class React(Write):
         return [(self.stream, AtPost.of(outcome.answer).seq)]
 
 
-@operation("presente", "present", result=Noted, budget=budgets.LOOKUP, safe=False)
+@operation("presente", "present", budget=budgets.LOOKUP, safe=False)
 @value
-class Present(Query):
+class Present(Query[Noted]):
     """A request to show a user as online. It is not stored, so repeat it every 20 s."""
 
     user: Annotated[str, USER]

@@ -59,9 +59,9 @@ class Updates(Reply):
         return make_cursor(split_cursor(self.cursor)[0], post.clock)
 
 
-@operation("novidades", "updates", result=Updates, budget=budgets.PAGE)
+@operation("novidades", "updates", budget=budgets.PAGE)
 @value
-class ListUpdates(Query):
+class ListUpdates(Query[Updates]):
     """A request for the new posts that the user may read, in all channels and in their inbox.
 
     :param cursor: the position from an earlier reply. Without one, the reply has only the current position.
@@ -72,9 +72,9 @@ class ListUpdates(Query):
     limit: Annotated[int, number_field("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_MAX)] = PAGE_POSTS_MAX
 
 
-@operation("criar robo", "add_bot", result=Noted, budget=budgets.WRITE)
+@operation("criar robo", "add_bot", budget=budgets.WRITE)
 @value
-class AddBot(Write):
+class AddBot(Write[Noted]):
     """A request to add a bot, or to give a revoked one a new token.
 
     :param key: the bot's token. The client chooses it, so that a retry gives the same one.
@@ -94,9 +94,9 @@ class AddBot(Write):
         return True
 
 
-@operation("revogar robo", "revoke_bot", result=Noted, budget=budgets.WRITE)
+@operation("revogar robo", "revoke_bot", budget=budgets.WRITE)
 @value
-class RevokeBot(Write):
+class RevokeBot(Write[Noted]):
     """A request to revoke a bot's token."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -126,9 +126,9 @@ class BotList(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar robos", "bots", result=BotList, budget=budgets.NAMES)
+@operation("listar robos", "bots", budget=budgets.NAMES)
 @value
-class ListBots(Query):
+class ListBots(Query[BotList]):
     """A request for the user's bots, or for all bots if the user is an administrator.
 
     :param after: the name after which the page starts.

@@ -22,7 +22,7 @@ from bulletin.core.operations.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.operations.table import Query, Write, operation
+from bulletin.core.operations.table import Query, Reply_co, Write, operation
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import Field, of_type
 
@@ -34,7 +34,7 @@ _READER: Final = Field("user", validation.name)
 
 
 @value
-class PostMark(Write):
+class PostMark(Write[Amended]):
     """Base class of the requests that mark a post of the channel ``stream``, or remove the mark."""
 
     user: Annotated[str, _READER]
@@ -43,7 +43,7 @@ class PostMark(Write):
     removes: Annotated[bool, Field("remover remove", is_true, default=False)] = False
 
 
-@operation("fixar", "pin", result=Amended, budget=budgets.WRITE)
+@operation("fixar", "pin", budget=budgets.WRITE)
 @value
 class PinPost(PostMark):
     """A request to pin a post, or to unpin it."""
@@ -53,25 +53,25 @@ class PinPost(PostMark):
 
 
 @value
-class ChannelQuery(Query):
+class ChannelQuery(Query[Reply_co]):
     """Base class of the queries about one channel, which everybody who may read it may ask."""
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, _CHANNEL]
 
 
-@operation("listar fixados", "pins", result=PublishedPage, budget=budgets.PAGE)
+@operation("listar fixados", "pins", budget=budgets.PAGE)
 @value
-class ListPins(ChannelQuery):
+class ListPins(ChannelQuery[PublishedPage]):
     """A request for a channel's pinned posts, the latest pin first."""
 
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("listar arquivos", "files", result=PublishedPage, budget=budgets.PAGE)
+@operation("listar arquivos", "files", budget=budgets.PAGE)
 @value
-class ListFiles(ChannelQuery):
+class ListFiles(ChannelQuery[PublishedPage]):
     """A request for a channel's posts with attachments, newest first. ``before`` is a Lamport clock.
 
     :param whole_space: whether to include the other channels of the channel's space.
@@ -88,9 +88,9 @@ class ListFiles(ChannelQuery):
     by_staff: Annotated[bool, Field("pela_equipe by_staff", is_true, default=False)] = False
 
 
-@operation("contar respostas", "reply_counts", result=ReplyCounts, budget=budgets.THREAD_SUMMARIES)
+@operation("contar respostas", "reply_counts", budget=budgets.THREAD_SUMMARIES)
 @value
-class CountReplies(ChannelQuery):
+class CountReplies(ChannelQuery[ReplyCounts]):
     """A request for the sizes of the threads that begin with a post between ``since`` and ``before``.
 
     :param up_to: the last ``seq`` to count, for a client that counts later replies from their events.
@@ -101,9 +101,9 @@ class CountReplies(ChannelQuery):
     up_to: Annotated[int | None, number_field("ate_seq up_to", 0, CLOCK_MAX)] = None
 
 
-@operation("listar respostas", "thread", result=PublishedPage, budget=budgets.PAGE)
+@operation("listar respostas", "thread", budget=budgets.PAGE)
 @value
-class ShowThread(ChannelQuery):
+class ShowThread(ChannelQuery[PublishedPage]):
     """A request for the thread that contains post ``seq``: oldest first, or with only ``before``, newest first.
 
     With ``before`` and without ``since``, the newest come first.
@@ -122,9 +122,9 @@ class ShowThread(ChannelQuery):
 # Mentions and notifications.
 
 
-@operation("listar mencoes", "mentions", result=PublishedPage, budget=budgets.PAGE)
+@operation("listar mencoes", "mentions", budget=budgets.PAGE)
 @value
-class ListMentions(Query):
+class ListMentions(Query[PublishedPage]):
     """A request for the posts that mention a user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock.
 
     :param with_roots: whether to add excerpts of the first posts of their threads, as ``quoted``.
@@ -138,9 +138,9 @@ class ListMentions(Query):
     with_roots: Annotated[bool, Field("raizes roots", is_true, default=False)] = False
 
 
-@operation("listar deixadas", "left_posts", result=PublishedPage, budget=budgets.PAGE)
+@operation("listar deixadas", "left_posts", budget=budgets.PAGE)
 @value
-class ListLeftPosts(Query):
+class ListLeftPosts(Query[PublishedPage]):
     """A request for the user's own posts in private channels and groups that they can no longer read, newest first. ``before`` is a Lamport clock."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -165,9 +165,9 @@ def _positions(raw: object, field: str) -> str:
 POSITIONS: Final = Field("posicoes positions", _positions, "")
 
 
-@operation("nao lidas", "unread", result=UnreadChannels, budget=budgets.UNREAD)
+@operation("nao lidas", "unread", budget=budgets.UNREAD)
 @value
-class CountUnread(Query):
+class CountUnread(Query[UnreadChannels]):
     """A request for a user's unread posts and mentions in each channel, or with ``private`` from each sender.
 
     :param final: whether to return the final counts and read positions of all conversations instead.
@@ -184,9 +184,9 @@ class CountUnread(Query):
     named: Annotated[bool, Field("nominais named", is_true, default=False)] = False
 
 
-@operation("conferir mencoes", "check_mentions", result=MentionReport, budget=budgets.LOOKUP, safe=False)
+@operation("conferir mencoes", "check_mentions", budget=budgets.LOOKUP, safe=False)
 @value
-class CheckMentions(ChannelQuery):
+class CheckMentions(ChannelQuery[MentionReport]):
     """A request for whom a text would reach if the user posted it in a channel."""
 
     text: Annotated[str, Field("texto text", multiline(validation.message))]

@@ -36,9 +36,9 @@ class Consequences(Reply):
     exposed_to_guests: Annotated[tuple[str, ...], Field("exposed_to_guests", _NAMES, (), always=True)] = ()
 
 
-@operation("prever ajuste", "preview_change", result=Consequences, budget=budgets.SCAN, first_level=27)
+@operation("prever ajuste", "preview_change", budget=budgets.SCAN, first_level=27)
 @value
-class PreviewChange(ChannelQuery):
+class PreviewChange(ChannelQuery[Consequences]):
     """An owner's request for the consequences of giving a channel these settings. It changes nothing.
 
     :param private: whether the channel would be private, or None if that stays as it is.

@@ -27,9 +27,9 @@ class ContactChecked(Reply):
     may_approve: Annotated[bool, Field("may_approve", FLAG)] = False
 
 
-@operation("conferir contato", "check_contact", result=ContactChecked, budget=budgets.LOOKUP)
+@operation("conferir contato", "check_contact", budget=budgets.LOOKUP)
 @value
-class CheckContact(Query):
+class CheckContact(Query[ContactChecked]):
     """A request to check whether the contact rule allows writing in a channel, or else with a user."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -64,9 +64,9 @@ class ContactPreview(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("prever contato", "preview_contact", result=ContactPreview, budget=budgets.NAMES)
+@operation("prever contato", "preview_contact", budget=budgets.NAMES)
 @value
-class PreviewContact(Query):
+class PreviewContact(Query[ContactPreview]):
     """An administrator's request for the effects that a value of the contact rule would have.
 
     :param after: the name after which the page starts.

@@ -72,9 +72,9 @@ class PeopleFound(Reply):
     without_password: Annotated[int | None, Field("without_password", _COUNT, None)] = None
 
 
-@operation("buscar pessoas", "find_people", result=PeopleFound, budget=budgets.NAMES)
+@operation("buscar pessoas", "find_people", budget=budgets.NAMES)
 @value
-class FindPeople(Query):
+class FindPeople(Query[PeopleFound]):
     """A request for the people whom ``names``, ``mentioned_in``, ``near``, ``called`` or ``matching`` selects.
 
     :param names: exact user names. Those that the reply omits don't exist.
@@ -175,9 +175,9 @@ class ClassListRead(Reply):
     ] = ()
 
 
-@operation("ler lista", "read_class_list", result=ClassListRead, budget=budgets.NAMES, safe=False)
+@operation("ler lista", "read_class_list", budget=budgets.NAMES, safe=False)
 @value
-class ReadClassList(Query):
+class ReadClassList(Query[ClassListRead]):
     """A request for the people in a class list: names, or a table with a person in each row.
 
     :param adding: whether these people will get access. Only then do groups and end dates leave rows out.
@@ -202,9 +202,9 @@ class Partners(Reply):
     more: Annotated[bool, Field("more", FLAG)] = False
 
 
-@operation("listar conversas", "partners", result=Partners, budget=budgets.PAGE)
+@operation("listar conversas", "partners", budget=budgets.PAGE)
 @value
-class ListPartners(Query):
+class ListPartners(Query[Partners]):
     """A request for the users with whom the user has exchanged private messages, after the name ``after``."""
 
     user: Annotated[str, OPTIONAL_USER]

@@ -58,17 +58,17 @@ class EmailShown(Reply):
     needs_password: Annotated[bool, Field("needs_password", FLAG)]
 
 
-@operation("ver email", "email", result=EmailShown, budget=budgets.LOOKUP)
+@operation("ver email", "email", budget=budgets.LOOKUP)
 @value
-class ShowEmail(Query):
+class ShowEmail(Query[EmailShown]):
     """A request for the user's own e-mail address and choices."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
 
 
-@operation("definir email", "set_email", result=Noted, budget=budgets.WRITE, has_steps=True)
+@operation("definir email", "set_email", budget=budgets.WRITE, has_steps=True)
 @value
-class SetEmail(Write):
+class SetEmail(Write[Noted]):
     """A request to mail a confirmation code to the user's new address.
 
     :param password: the user's password, if the account logs in with one.
@@ -84,25 +84,19 @@ class SetEmail(Write):
 
 
 @operation(
-    "confirmar email", "confirm_email", result=Noted, budget=budgets.WRITE, has_steps=True,
+    "confirmar email", "confirm_email",  budget=budgets.WRITE, has_steps=True,
 )  # fmt: skip
 @value
-class ConfirmEmail(Write):
+class ConfirmEmail(Write[Noted]):
     """A request to store the address to which this login's ``set_email`` has mailed the code."""
 
     user: Annotated[str, OPTIONAL_USER]
     code: Annotated[str, Field("codigo code", validation.secret)]
 
 
-@operation(
-    "opcoes email",
-    "email_options",
-    result=Noted,
-    budget=budgets.WRITE,
-    has_steps=True,
-)
+@operation("opcoes email", "email_options", budget=budgets.WRITE, has_steps=True)
 @value
-class ChangeEmailOptions(Write):
+class ChangeEmailOptions(Write[Noted]):
     """A request to change the given choices for the user's address, or to remove the address.
 
     :param password: the user's password, which allowing resets needs.
@@ -117,10 +111,10 @@ class ChangeEmailOptions(Write):
 
 
 @operation(
-    "pedir redefinicao", "request_reset", result=Noted, budget=budgets.WRITE, has_steps=True,
+    "pedir redefinicao", "request_reset",  budget=budgets.WRITE, has_steps=True,
 )  # fmt: skip
 @value
-class RequestReset(Write):
+class RequestReset(Write[Noted]):
     """A request to mail a reset link to a user. It needs no login, and always answers alike.
 
     :param which: the user's name, display name or e-mail address.
@@ -131,10 +125,10 @@ class RequestReset(Write):
 
 
 @operation(
-    "cancelar resumos", "stop_summaries", result=Noted, budget=budgets.WRITE, has_steps=True,
+    "cancelar resumos", "stop_summaries",  budget=budgets.WRITE, has_steps=True,
 )  # fmt: skip
 @value
-class StopSummaries(Write):
+class StopSummaries(Write[Noted]):
     """A request to unsubscribe, with the key from the link in a summary. It needs no login."""
 
     user: Annotated[str, OPTIONAL_USER]

@@ -42,9 +42,9 @@ class UserPosts(PublishedPage):
     cursor: Annotated[int, _CURSOR] = 0
 
 
-@operation("listar do usuario", "user_posts", result=UserPosts, budget=budgets.SCAN)
+@operation("listar do usuario", "user_posts", budget=budgets.SCAN)
 @value
-class ListUserPosts(Query):
+class ListUserPosts(Query[UserPosts]):
     """A request for the undeleted posts and private messages by a user and their bots, stream by stream.
 
     :param others: further users, whose posts the same scan finds.
@@ -78,18 +78,18 @@ class UserData(Reply):
     cursor: Annotated[tuple[str, str, str], _ADDRESS] = _START
 
 
-@operation("listar dados", "user_data", result=UserData, budget=budgets.NAMES)
+@operation("listar dados", "user_data", budget=budgets.NAMES)
 @value
-class ListUserData(Query):
+class ListUserData(Query[UserData]):
     """A request for what the settings hold about a user and their bots, without secrets."""
 
     author: Annotated[str, _AUTHOR]
     cursor: Annotated[tuple[str, str, str], _ADDRESS] = _START
 
 
-@operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE)
+@operation("registrar exportacao", "audit_export", budget=budgets.WRITE)
 @value
-class AuditExport(Write):
+class AuditExport(Write[Noted]):
     """A request to record in the audit log that a user's posts are exported."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -99,9 +99,9 @@ class AuditExport(Write):
         return erasure.AUDIT_EXPORT.draft(self.author, None)
 
 
-@operation("eliminar usuario", "erase_user", result=PostsDeleted, budget=budgets.ERASURE)
+@operation("eliminar usuario", "erase_user", budget=budgets.ERASURE)
 @value
-class EraseUser(Write):
+class EraseUser(Write[PostsDeleted]):
     """A request for the next step of a user's erasure; see :mod:`bulletin.core.board.handlers.erasure`."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -112,7 +112,7 @@ class EraseUser(Write):
     def draft(self) -> Draft:
         return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts, self.discards_evidence))
 
-    def result(self, answer: Answer, _board: BoardState) -> Reply:
+    def result(self, answer: Answer, _board: BoardState) -> PostsDeleted:
         batch = Batch.of(answer)
         return PostsDeleted(batch.count, batch.has_more)
 

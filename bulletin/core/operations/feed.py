@@ -97,9 +97,9 @@ class Changes(Reply):
         return sum(map(bool, self.users)) > len(self.guests)
 
 
-@operation("mudancas", "changes", result=Changes, budget=budgets.PAGE)
+@operation("mudancas", "changes", budget=budgets.PAGE)
 @value
-class ListChanges(Query):
+class ListChanges(Query[Changes]):
     """A request for what has changed after a cursor; with ``only_read``, only read positions.
 
     :param listeners: tokens, or names after :data:`NAME_PREFIX`. Without them, the requesting user is the only listener.

@@ -30,12 +30,7 @@ from bulletin.core.operations.request_fields import (
     is_true,
     number_field,
 )
-from bulletin.core.operations.table import (
-    Query,
-    Tariff,
-    Write,
-    operation,
-)
+from bulletin.core.operations.table import Query, Reply_co, Tariff, Write, operation
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
     Field,
@@ -108,7 +103,7 @@ class Attachment:
         return [*entry, self.description] if self.description else entry
 
 
-class WriteWithFiles(Write):
+class WriteWithFiles(Write[Reply_co]):
     """Base class of the requests that post attachments."""
 
     __slots__ = ()
@@ -136,11 +131,9 @@ def _read_upload(fields: Fields) -> Upload:
     return request
 
 
-@operation(
-    "guardar arquivo", "upload", result=PieceStored, budget=budgets.WRITE, read=_read_upload, has_steps=True
-)
+@operation("guardar arquivo", "upload", budget=budgets.WRITE, read=_read_upload, has_steps=True)
 @value
-class Upload(Write):
+class Upload(Write[PieceStored]):
     """A request to store pieces of a file (see :mod:`bulletin.core.board.content.attachments`).
 
     :param size: the size of the whole file, in bytes.
@@ -164,9 +157,9 @@ class Upload(Write):
         return self.data if isinstance(self.data, bytes) else b64decode(self.data, validate=True)
 
 
-@operation("cancelar arquivo", "cancel_upload", result=Noted, budget=budgets.WRITE)
+@operation("cancelar arquivo", "cancel_upload", budget=budgets.WRITE)
 @value
-class CancelUpload(Write):
+class CancelUpload(Write[Noted]):
     """A request to remove a file that is not attached to a post, and free its space."""
 
     user: Annotated[str, USER]
@@ -176,9 +169,9 @@ class CancelUpload(Write):
         return uploads.CANCEL_UPLOAD.draft(self.file, None)
 
 
-@operation("ler arquivo", "download", result=FileRead, budget=budgets.PIECES)
+@operation("ler arquivo", "download", budget=budgets.PIECES)
 @value
-class Download(Query):
+class Download(Query[FileRead]):
     """A request for the next pieces of a file, after the piece number ``since``.
 
     :param binary: whether a MessagePack reply should have bytes instead of base64.

@@ -70,9 +70,9 @@ class Home(Reply):
     more_announcements: Annotated[bool, Field("more_announcements", FLAG)]
 
 
-@operation("inicio", "home", result=Home, budget=budgets.CANDIDATES)
+@operation("inicio", "home", budget=budgets.CANDIDATES)
 @value
-class ShowHome(Query):
+class ShowHome(Query[Home]):
     """A request for unread announcements, and the waiting and own questions in the user's spaces.
 
     Only the token names the user, because the reply includes their anonymous questions.

@@ -64,9 +64,9 @@ def _counts(raw: object, field: str) -> dict[str, int]:
     }
 
 
-@operation("importar usuario", "import_user", result=Noted, budget=budgets.WRITE)
+@operation("importar usuario", "import_user", budget=budgets.WRITE)
 @value
-class ImportUser(Write):
+class ImportUser(Write[Noted]):
     """A request to register an author whose account is locked by a random ``verifier``, perhaps as a guest."""
 
     user: Annotated[str, USER]
@@ -78,9 +78,9 @@ class ImportUser(Write):
         return imports.IMPORT_USER.draft("", imports.NewUser(self.source, self.verifier, self.is_guest))
 
 
-@operation("importar canal", "import_channel", result=Noted, budget=budgets.WRITE)
+@operation("importar canal", "import_channel", budget=budgets.WRITE)
 @value
-class ImportChannel(Write):
+class ImportChannel(Write[Noted]):
     """A request to create a channel for ``total`` imported posts."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -96,9 +96,9 @@ class ImportChannel(Write):
         return imports.IMPORT_CHANNEL.draft(self.channel, new)
 
 
-@operation("importar mensagem", "import_post", result=Noted, budget=budgets.WRITE)
+@operation("importar mensagem", "import_post", budget=budgets.WRITE)
 @value
-class ImportPost(WriteWithFiles):
+class ImportPost(WriteWithFiles[Noted]):
     """A request to add a channel's imported post ``number``. Its ``timestamp`` is the original time."""
 
     user: Annotated[str, USER]
@@ -136,9 +136,9 @@ class ImportProgress(Reply):
     unused: Annotated[str, Field("sem_uso unused", validation.name, "")] = ""
 
 
-@operation("listar importacoes", "imports", result=ImportProgress, budget=budgets.LOOKUP)
+@operation("listar importacoes", "imports", budget=budgets.LOOKUP)
 @value
-class ListImports(Query):
+class ListImports(Query[ImportProgress]):
     """A request for the imported channels, and for the users that were imported from ``source``."""
 
     source: Annotated[str, _SOURCE]

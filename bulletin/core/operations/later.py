@@ -69,15 +69,9 @@ def _read_addressed[Addressed: (SavePost, RemindOfPost, SchedulePost)](
     return request
 
 
-@operation(
-    "salvar",
-    "save",
-    result=Amended,
-    budget=budgets.WRITE,
-    read=lambda fields: _read_addressed(SavePost, fields),
-)
+@operation("salvar", "save", budget=budgets.WRITE, read=lambda fields: _read_addressed(SavePost, fields))
 @value
-class SavePost(Write):
+class SavePost(Write[Amended]):
     """A request to save a post in ``channel``, or a private message to ``dst``.
 
     :param removes: whether to remove it from the saved posts instead, with its reminder.
@@ -95,14 +89,10 @@ class SavePost(Write):
 
 
 @operation(
-    "lembrar",
-    "remind",
-    result=Scheduled,
-    budget=budgets.WRITE,
-    read=lambda fields: _read_addressed(RemindOfPost, fields),
+    "lembrar", "remind", budget=budgets.WRITE, read=lambda fields: _read_addressed(RemindOfPost, fields)
 )
 @value
-class RemindOfPost(Write):
+class RemindOfPost(Write[Scheduled]):
     """A request to save a post, and to get a note with a link to it later. It replaces an earlier reminder.
 
     :param at: the time, in seconds since the epoch.
@@ -135,9 +125,9 @@ def _read_schedule(fields: Fields) -> SchedulePost:
     return request
 
 
-@operation("agendar", "schedule", result=Scheduled, budget=budgets.WRITE, read=_read_schedule)
+@operation("agendar", "schedule", budget=budgets.WRITE, read=_read_schedule)
 @value
-class SchedulePost(WriteWithFiles):
+class SchedulePost(WriteWithFiles[Scheduled]):
     """A request to post later, in ``channel`` or privately to ``dst``. A message to oneself is a reminder.
 
     :param at: the time, in seconds since the epoch.
@@ -171,9 +161,9 @@ class SchedulePost(WriteWithFiles):
         return Scheduled(answer.clock, self.at)
 
 
-@operation("reagendar", "reschedule", result=Noted, budget=budgets.WRITE)
+@operation("reagendar", "reschedule", budget=budgets.WRITE)
 @value
-class ReschedulePost(Write):
+class ReschedulePost(Write[Noted]):
     """A request to edit a scheduled post. Missing fields keep their values.
 
     A stopped post resumes, unless its time is past.
@@ -198,9 +188,9 @@ class ReschedulePost(Write):
         return scheduling.RESCHEDULE.draft("", change, self.message)
 
 
-@operation("desagendar", "unschedule", result=Noted, budget=budgets.WRITE)
+@operation("desagendar", "unschedule", budget=budgets.WRITE)
 @value
-class UnschedulePost(Write):
+class UnschedulePost(Write[Noted]):
     """A request to cancel a scheduled post or a reminder."""
 
     user: Annotated[str, USER]
@@ -210,9 +200,9 @@ class UnschedulePost(Write):
         return scheduling.UNSCHEDULE.draft("", scheduling.WaitingNumber(self.number))
 
 
-@operation("enviar agendada", "send_scheduled", result=Posted, budget=budgets.WRITE)
+@operation("enviar agendada", "send_scheduled", budget=budgets.WRITE)
 @value
-class SendScheduled(Write):
+class SendScheduled(Write[Posted]):
     """A request to send a scheduled post now, even a stopped one. A weekly one then goes on."""
 
     user: Annotated[str, USER]
@@ -222,9 +212,9 @@ class SendScheduled(Write):
         return scheduling.SEND_SCHEDULED.draft("", scheduling.WaitingNumber(self.number))
 
 
-@operation("depois", "later", result=Later, budget=budgets.NAMES)
+@operation("depois", "later", budget=budgets.NAMES)
 @value
-class ShowLater(Query):
+class ShowLater(Query[Later]):
     """A request for the user's scheduled posts and reminders, and for which posts they have saved.
 
     :param language: the language of the explanations.
@@ -233,9 +223,9 @@ class ShowLater(Query):
     language: Annotated[str, _LANGUAGE] = ""
 
 
-@operation("salvas", "saved", result=SavedPage, budget=budgets.PAGE)
+@operation("salvas", "saved", budget=budgets.PAGE)
 @value
-class ListSaved(Query):
+class ListSaved(Query[SavedPage]):
     """A request for the user's saved posts with their texts, the latest saved first.
 
     :param before: the ``number`` of the previous page's last item.

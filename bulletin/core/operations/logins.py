@@ -34,10 +34,10 @@ class LoginExtended(Noted):
 
 
 @operation(
-    "prorrogar login", "extend_login", result=LoginExtended, budget=budgets.WRITE,
+    "prorrogar login", "extend_login",  budget=budgets.WRITE,
 )  # fmt: skip
 @value
-class ExtendLogin(Write):
+class ExtendLogin(Write[LoginExtended]):
     """A request to keep a login that is in use from expiring."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -52,9 +52,9 @@ class ExtendLogin(Write):
         return settings.by_subject(ROLE)
 
 
-@operation("encerrar logins", "end_logins", result=Noted, budget=budgets.WRITE, has_steps=True)
+@operation("encerrar logins", "end_logins", budget=budgets.WRITE, has_steps=True)
 @value
-class EndLogins(Write):
+class EndLogins(Write[Noted]):
     """A request to end the user's other logins.
 
     :param revokes: whether to revoke the user's bots, webhooks and links too, and to forbid resets by mail.
@@ -111,9 +111,9 @@ class GrantList(Reply):
     email: Annotated[str, Field("email", string, "")] = ""
 
 
-@operation("listar acessos", "grants", result=GrantList, budget=budgets.NAMES)
+@operation("listar acessos", "grants", budget=budgets.NAMES)
 @value
-class ListGrants(Query):
+class ListGrants(Query[GrantList]):
     """A request for the bots, webhooks and links that the user has created, and the linked identity."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -136,10 +136,10 @@ class LockoutList(Reply):
 
 
 @operation(
-    "listar travadas", "lockouts", result=LockoutList, budget=budgets.NAMES, safe=True, has_steps=True,
+    "listar travadas", "lockouts",  budget=budgets.NAMES, safe=True, has_steps=True,
 )  # fmt: skip
 @value
-class ListLockouts(Write):
+class ListLockouts(Write[LockoutList]):
     """A request for the accounts that wrong passwords have locked in the last hour. For administrators.
 
     It changes nothing. It is a `Write` so that it goes to the leader, which checks all passwords.

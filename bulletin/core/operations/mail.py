@@ -101,10 +101,10 @@ class MailStatus(Reply):
 
 
 @operation(
-    "estado correio", "mail_status", result=MailStatus, budget=budgets.LOOKUP, has_steps=True,
+    "estado correio", "mail_status",  budget=budgets.LOOKUP, has_steps=True,
 )  # fmt: skip
 @value
-class ShowMailStatus(Write):
+class ShowMailStatus(Write[MailStatus]):
     """A request for the state of e-mail at the leader. Only a server's control socket accepts it."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -113,9 +113,9 @@ class ShowMailStatus(Write):
         return []
 
 
-@operation("definir correio", "mail_set", result=Noted, budget=budgets.WRITE, has_steps=True)
+@operation("definir correio", "mail_set", budget=budgets.WRITE, has_steps=True)
 @value
-class ConfigureMail(Write):
+class ConfigureMail(Write[Noted]):
     """A request to switch e-mail on or off. Only a server's control socket accepts it."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -125,9 +125,9 @@ class ConfigureMail(Write):
     sso_addresses: Annotated[str, Field("sso_addresses", _sso_addresses, "")] = ""
 
 
-@operation("testar correio", "mail_test", result=Noted, budget=budgets.WRITE, has_steps=True)
+@operation("testar correio", "mail_test", budget=budgets.WRITE, has_steps=True)
 @value
-class SendTestMail(Write):
+class SendTestMail(Write[Noted]):
     """A request to begin a test, which ``mail_status`` reports. Only a server's control socket accepts it."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -135,9 +135,9 @@ class SendTestMail(Write):
     language: Annotated[str, MAIL_LANGUAGE] = ""
 
 
-@operation("enviar resumos", "mail_send", result=Noted, budget=budgets.WRITE, has_steps=True)
+@operation("enviar resumos", "mail_send", budget=budgets.WRITE, has_steps=True)
 @value
-class SendSummaries(Write):
+class SendSummaries(Write[Noted]):
     """A request to begin a round of summaries now. Only a server's control socket accepts it."""
 
     user: Annotated[str, OPTIONAL_USER] = ""

@@ -41,7 +41,7 @@ from bulletin.core.operations.people_replies import (
     PostsDeleted,
     guest_terms,
 )
-from bulletin.core.operations.replies import LoggedIn, Noted, Reply
+from bulletin.core.operations.replies import LoggedIn, Noted
 from bulletin.core.operations.request_fields import (
     CAREFUL,
     OPTIONAL_USER,
@@ -82,17 +82,17 @@ _DEVICE: Final = Field("aparelho device", validation.name, "")
 # The board and its people.
 
 
-@operation("sobre", "about", result=About, budget=budgets.LOOKUP)
+@operation("sobre", "about", budget=budgets.LOOKUP)
 @value
-class ShowAbout(Query):
+class ShowAbout(Query[About]):
     """A request for the board's name and policy (over HTTP also in English, as ``access``). It needs no login, even on an invite-only board."""
 
     tariff = Tariff.FREE
 
 
-@operation("listar pessoas", "people", result=People, budget=budgets.NAMES)
+@operation("listar pessoas", "people", budget=budgets.NAMES)
 @value
-class ListPeople(Query):
+class ListPeople(Query[People]):
     """A request for the users with their details: only ``which``, or one page after the name ``after``."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -100,9 +100,9 @@ class ListPeople(Query):
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None
 
 
-@operation("abrir grupo", "group", result=GroupOpened, budget=budgets.WRITE)
+@operation("abrir grupo", "group", budget=budgets.WRITE)
 @value
-class OpenGroup(Write):
+class OpenGroup(Write[GroupOpened]):
     """A request for the group conversation of the user and these others. It is created unless it exists."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -113,14 +113,14 @@ class OpenGroup(Write):
             "", group_conversations.GroupMembers(sorted(set(self.members)))
         )
 
-    def result(self, answer: Answer, board: BoardState) -> Reply:
+    def result(self, answer: Answer, board: BoardState) -> GroupOpened:
         group = InChannel.of(answer)
         return GroupOpened(group.name(board), group.existed)
 
 
-@operation("apagar recentes", "delete_recent", result=PostsDeleted, budget=budgets.BATCH)
+@operation("apagar recentes", "delete_recent", budget=budgets.BATCH)
 @value
-class DeleteRecent(Write):
+class DeleteRecent(Write[PostsDeleted]):
     """A request to delete the next batch of somebody's channel posts and reactions of the last day. ``everything`` adds their private messages and new channels."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -130,7 +130,7 @@ class DeleteRecent(Write):
     def draft(self) -> Draft:
         return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
 
-    def result(self, answer: Answer, _board: BoardState) -> Reply:
+    def result(self, answer: Answer, _board: BoardState) -> PostsDeleted:
         batch = Batch.of(answer)
         return PostsDeleted(batch.count, batch.has_more)
 
@@ -161,9 +161,9 @@ def _read_new_link(fields: Fields) -> CreateLink:
     return request
 
 
-@operation("criar link", "create_link", result=LinkCreated, budget=budgets.WRITE, read=_read_new_link)
+@operation("criar link", "create_link", budget=budgets.WRITE, read=_read_new_link)
 @value
-class CreateLink(Write):
+class CreateLink(Write[LinkCreated]):
     """A request to create a setup, invitation, reset or join link.
 
     :param key: the link's secret. The client chooses it, so that a retry creates no second link.
@@ -192,7 +192,7 @@ class CreateLink(Write):
     channels: Annotated[tuple[str, ...], Field("canais channels", list_of(validation.name), ())] = ()
     guest_until: Annotated[float, Field("visitante_ate guest_until", Real(0, 1e10), 0.0)] = 0.0
 
-    def result(self, _answer: Answer, board: BoardState) -> Reply:
+    def result(self, _answer: Answer, board: BoardState) -> LinkCreated:
         return LinkCreated(token_id(self.key), guests=guest_terms(board, token_id(self.key)))
 
     def draft(self) -> Draft:
@@ -212,18 +212,18 @@ class CreateLink(Write):
         return [UserName(self.which, "qual")] if self.which else []
 
 
-@operation("listar links", "links", result=LinkList, budget=budgets.NAMES)
+@operation("listar links", "links", budget=budgets.NAMES)
 @value
-class ListLinks(Query):
+class ListLinks(Query[LinkList]):
     """A request for the board's valid links, or for a space's unexpired join links."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
     space: Annotated[str, _SPACE] = ""
 
 
-@operation("revogar link", "revoke_link", result=Noted, budget=budgets.WRITE)
+@operation("revogar link", "revoke_link", budget=budgets.WRITE)
 @value
-class RevokeLink(Write):
+class RevokeLink(Write[Noted]):
     """A request to revoke a link by its id. A join link needs its ``space``."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -236,9 +236,9 @@ class RevokeLink(Write):
         return accounts.CHANGE_LINK.draft("", accounts.LinkChange(self.link))
 
 
-@operation("ver link", "check_link", result=LinkChecked, budget=budgets.LOOKUP, safe=False)
+@operation("ver link", "check_link", budget=budgets.LOOKUP, safe=False)
 @value
-class CheckLink(Query):
+class CheckLink(Query[LinkChecked]):
     """A request for what a link does, without using it. It needs no login."""
 
     tariff = Tariff.FREE
@@ -247,7 +247,7 @@ class CheckLink(Query):
 
 
 @value
-class LinkLogin(Write):
+class LinkLogin(Write[LoggedIn]):
     """Base class of the password logins that use up a link."""
 
     credential = Credential.LINK
@@ -261,7 +261,7 @@ class LinkLogin(Write):
         return check_label(self.device, "aparelho")
 
 
-@operation("redefinir senha", "reset_password", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
+@operation("redefinir senha", "reset_password", budget=budgets.WRITE, has_steps=True)
 @value
 class ResetPassword(LinkLogin):
     """A request to replace a forgotten password with ``password``, which ends all other logins."""
@@ -277,7 +277,7 @@ def _flag(names: str) -> Field:
     return Field(names, is_true, default=False)
 
 
-@operation("configurar", "setup", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
+@operation("configurar", "setup", budget=budgets.WRITE, has_steps=True)
 @value
 class SetUp(LinkLogin):
     """A request to become the board's founder. If the name has a password, ``password`` must be that one.

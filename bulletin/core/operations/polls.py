@@ -44,9 +44,9 @@ def _options(raw: object, field: str) -> tuple[str, ...]:
     return options
 
 
-@operation("criar enquete", "poll", result=Posted, budget=budgets.WRITE)
+@operation("criar enquete", "poll", budget=budgets.WRITE)
 @value
-class CreatePoll(Write):
+class CreatePoll(Write[Posted]):
     """A request to post a poll to a channel.
 
     :param multiple: whether a voter may choose several options.
@@ -71,9 +71,9 @@ class CreatePoll(Write):
         return [ChannelName(self.channel, "canal"), UserName(self.user, "user", may_create=True)]
 
 
-@operation("votar", "vote", result=Amended, budget=budgets.WRITE, commit_delay=VISIBLE_DELAY_SECONDS)
+@operation("votar", "vote", budget=budgets.WRITE, commit_delay=VISIBLE_DELAY_SECONDS)
 @value
-class CastVote(Write):
+class CastVote(Write[Amended]):
     """A request to replace the user's vote in a poll.
 
     :param choices: the numbers of the chosen options, from 1. None of them takes the vote back.
@@ -97,9 +97,9 @@ class CastVote(Write):
         return [(self.stream, AtPost.of(outcome.answer).seq)]
 
 
-@operation("encerrar enquete", "close_poll", result=Amended, budget=budgets.WRITE)
+@operation("encerrar enquete", "close_poll", budget=budgets.WRITE)
 @value
-class ClosePoll(Write):
+class ClosePoll(Write[Amended]):
     """A request to freeze a poll's votes, or to reopen it. Its author and the channel's moderators may."""
 
     user: Annotated[str, Field("user", validation.name)]

@@ -47,9 +47,9 @@ def _pack_subscription(subscription: Subscription) -> dict[str, Any]:
     }
 
 
-@operation("assinar push", "subscribe_push", result=Noted, budget=budgets.WRITE, has_steps=True)
+@operation("assinar push", "subscribe_push", budget=budgets.WRITE, has_steps=True)
 @value
-class SubscribePush(Write):
+class SubscribePush(Write[Noted]):
     """A request to store the push subscription of the login that sends it, or to remove it if it is None.
 
     :param page: the URL at which the browser opens the board.
@@ -83,17 +83,17 @@ class PushTested(Reply):
     detail: Annotated[str, Field("detalhe detail", string, "", always=True)] = ""
 
 
-@operation("chave push", "push_key", result=PushKey, budget=budgets.WRITE, safe=True, has_steps=True)
+@operation("chave push", "push_key", budget=budgets.WRITE, safe=True, has_steps=True)
 @value
-class ShowPushKey(Write):
+class ShowPushKey(Write[PushKey]):
     """A request for the key with which browsers subscribe. It needs no login, and the first one creates the key."""
 
     user: Annotated[str, OPTIONAL_USER]
 
 
-@operation("testar push", "test_push", result=PushTested, budget=budgets.WRITE, has_steps=True)
+@operation("testar push", "test_push", budget=budgets.WRITE, has_steps=True)
 @value
-class SendTestPush(Write):
+class SendTestPush(Write[PushTested]):
     """A request to notify the device whose token it carries."""
 
     user: Annotated[str, USER]

@@ -45,9 +45,9 @@ def _positions(raw: object, field: str) -> str:
     return text
 
 
-@operation("marcar lidas", "mark_read", result=Noted, budget=budgets.POSITIONS)
+@operation("marcar lidas", "mark_read", budget=budgets.POSITIONS)
 @value
-class MarkRead(Write):
+class MarkRead(Write[Noted]):
     """A request to save up to 500 read positions, all or none. A higher stored position stays.
 
     :param positions: a line ``- GENERATION SEQ NAME`` for each conversation.

@@ -28,9 +28,9 @@ class SeenBy(Reply):
     joined_later: Annotated[tuple[str, ...], Field("joined_later", _NAMES)]
 
 
-@operation("visto por", "seen_by", result=SeenBy, budget=budgets.NAMES)
+@operation("visto por", "seen_by", budget=budgets.NAMES)
 @value
-class ShowSeenBy(ChannelQuery):
+class ShowSeenBy(ChannelQuery[SeenBy]):
     """A moderator's request for who has not reached a post of a private announcement channel."""
 
     seq: Annotated[int, SEQ]

@@ -54,9 +54,9 @@ class RemovalPreview(Reply):
     ownerless_spaces: Annotated[tuple[str, ...], Field("ownerless_spaces", list_of(string), ())] = ()
 
 
-@operation("prever remocao", "preview_removal", result=RemovalPreview, budget=budgets.NAMES)
+@operation("prever remocao", "preview_removal", budget=budgets.NAMES)
 @value
-class PreviewRemoval(Query):
+class PreviewRemoval(Query[RemovalPreview]):
     """A request for the effects of removing people from a channel or a space, or from the board if ``channel`` is empty.
 
     :param role: the role that they would get in ``channel`` instead of being removed. Without a channel, any role

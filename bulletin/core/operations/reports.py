@@ -49,9 +49,9 @@ class Reported(Reply):
     to_moderators: Annotated[bool, _TO_MODERATORS]
 
 
-@operation("denunciar", "report", result=Reported, budget=budgets.WRITE)
+@operation("denunciar", "report", budget=budgets.WRITE)
 @value
-class ReportPost(Write):
+class ReportPost(Write[Reported]):
     """A request to report a post of ``channel`` or, without one, a private message to the user."""
 
     user: Annotated[str, Field("user", validation.name)]
@@ -80,9 +80,9 @@ class ReportAudience(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("conferir denuncia", "check_report", result=ReportAudience, budget=budgets.LOOKUP)
+@operation("conferir denuncia", "check_report", budget=budgets.LOOKUP)
 @value
-class CheckReport(Query):
+class CheckReport(Query[ReportAudience]):
     """A request for who would see the report of an author's post in ``channel``, or of a private message."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -132,9 +132,9 @@ class ReportList(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar denuncias", "reports", result=ReportList, budget=budgets.NAMES)
+@operation("listar denuncias", "reports", budget=budgets.NAMES)
 @value
-class ListReports(Query):
+class ListReports(Query[ReportList]):
     """A request for the open reports that the user reviews.
 
     :param after: the id after which the page starts.
@@ -144,9 +144,9 @@ class ListReports(Query):
     after: Annotated[int, number_field("desde since", 0, CLOCK_MAX, 0)] = 0
 
 
-@operation("fechar denuncia", "close_report", result=Noted, budget=budgets.WRITE)
+@operation("fechar denuncia", "close_report", budget=budgets.WRITE)
 @value
-class CloseReport(Write):
+class CloseReport(Write[Noted]):
     """A request to dismiss a report or, with ``delete``, delete its post."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -164,15 +164,15 @@ class CloseReport(Write):
         return None if report is None else [report.queue]
 
 
-@operation("listar provas", "kept_reports", result=ReportList, budget=budgets.NAMES)
+@operation("listar provas", "kept_reports", budget=budgets.NAMES)
 @value
 class ListKeptReports(ListReports):
     """A request for the reports that are kept as evidence, as an administrator."""
 
 
-@operation("guardar prova", "keep_report", result=Noted, budget=budgets.WRITE)
+@operation("guardar prova", "keep_report", budget=budgets.WRITE)
 @value
-class KeepReport(Write):
+class KeepReport(Write[Noted]):
     """A request to extend a kept report by ``days`` or, with 0, to discard it."""
 
     user: Annotated[str, OPTIONAL_USER]

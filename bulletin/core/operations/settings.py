@@ -141,9 +141,9 @@ def _read_set(fields: Fields) -> SetSetting:
     )
 
 
-@operation("ajustar", "set", result=Noted, budget=budgets.WRITE, read=_read_set)
+@operation("ajustar", "set", budget=budgets.WRITE, read=_read_set)
 @value
-class SetSetting(Write):
+class SetSetting(Write[Noted]):
     """A request to change a setting (see :mod:`bulletin.core.board.settings`).
 
     :param channel: the channel that the setting belongs to, or empty.
@@ -157,9 +157,9 @@ class SetSetting(Write):
 
     user: Annotated[str, OPTIONAL_USER]
     what: Annotated[str, _SETTING]
-    channel: Annotated[str, OPTIONAL_CHANNEL]
-    which: Annotated[str, WHICH]
-    value: Annotated[Value, _VALUE]
+    channel: Annotated[str, OPTIONAL_CHANNEL] = ""
+    which: Annotated[str, WHICH] = ""
+    value: Annotated[Value, _VALUE] = None
     keeps_webhooks: Annotated[bool, KEEP_WEBHOOKS] = False
     only_higher: Annotated[bool, ONLY_HIGHER] = False
     generation: Annotated[int | None, _GENERATION] = None
@@ -228,9 +228,9 @@ class SetSetting(Write):
         return [self.channel] if stops_floods else None
 
 
-@operation("ajustes", "settings", result=SettingsShown, budget=budgets.LOOKUP)
+@operation("ajustes", "settings", budget=budgets.LOOKUP)
 @value
-class ShowSettings(Query):
+class ShowSettings(Query[SettingsShown]):
     """A request for a channel's settings, or for those of the board and the user if ``channel`` is empty.
 
     :param audit_log: whether to return only the audit log, which is for administrators.
@@ -239,8 +239,8 @@ class ShowSettings(Query):
     :param limit: how many of the audit log's newest entries to return, or 0 for all.
     """
 
-    user: Annotated[str, OPTIONAL_USER]
-    channel: Annotated[str, OPTIONAL_CHANNEL]
+    user: Annotated[str, OPTIONAL_USER] = ""
+    channel: Annotated[str, OPTIONAL_CHANNEL] = ""
     audit_log: Annotated[bool, Field("registro log", is_true, default=False)] = False
     mine: Annotated[bool, MINE] = False
     brief: Annotated[bool, Field("breve brief", is_true, default=False)] = False

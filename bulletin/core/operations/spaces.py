@@ -18,7 +18,6 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.imitations import ChannelName, NameUse, check_space_channels, with_suggestion
 from bulletin.core.limits import NAME_BYTES_MAX, SPACE_CHANNELS_MAX
 from bulletin.core.operations import budgets
-from bulletin.core.operations.replies import Reply
 from bulletin.core.operations.request_fields import KEEP_WEBHOOKS, OPTIONAL_USER, is_true
 from bulletin.core.operations.space_replies import (
     MovePreview,
@@ -98,11 +97,11 @@ def _read_with_roles(cls: type[CreateSpace | SetRoles], fields: Fields) -> Write
 
 
 @operation(
-    "criar espaco", "create_space", result=SpaceEntered, budget=budgets.ROSTER,
+    "criar espaco", "create_space",  budget=budgets.ROSTER,
     read=lambda fields: _read_with_roles(CreateSpace, fields),
 )  # fmt: skip
 @value
-class CreateSpace(Write):
+class CreateSpace(Write[SpaceEntered]):
     """A request to create a space: private channels with one roster. The first channel gets its name.
 
     :param channels: by default, announcements, questions and chat.
@@ -148,18 +147,13 @@ class CreateSpace(Write):
     def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
         return board.settings.spaces.sharing_roster(self.space)
 
-    def result(self, _answer: Answer, board: BoardState) -> Reply:
+    def result(self, _answer: Answer, board: BoardState) -> SpaceEntered:
         return SpaceEntered(self.space, channels_in(board, self.space), left_out=_left_out(board, self))
 
 
-@operation(
-    "criar canal no espaco",
-    "add_space_channel",
-    result=SpaceChannelAdded,
-    budget=budgets.WRITE,
-)
+@operation("criar canal no espaco", "add_space_channel", budget=budgets.WRITE)
 @value
-class AddSpaceChannel(Write):
+class AddSpaceChannel(Write[SpaceChannelAdded]):
     """A request to create a channel in a space. The board chooses its name."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -182,16 +176,16 @@ class AddSpaceChannel(Write):
     def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
         return board.settings.spaces.sharing_roster(self.space)
 
-    def result(self, answer: Answer, board: BoardState) -> Reply:
+    def result(self, answer: Answer, board: BoardState) -> SpaceChannelAdded:
         return SpaceChannelAdded(InChannel.of(answer).name(board))
 
 
 @operation(
-    "ajustar papeis", "set_roles", result=RolesChanged, budget=budgets.ROSTER,
+    "ajustar papeis", "set_roles",  budget=budgets.ROSTER,
     read=lambda fields: _read_with_roles(SetRoles, fields),
 )  # fmt: skip
 @value
-class SetRoles(Write):
+class SetRoles(Write[RolesChanged]):
     """A request to change up to 500 roles in a space, all or none, apart from those ``left_out``.
 
     A channel that is in no space takes ``members``, who keep any higher role.
@@ -225,13 +219,13 @@ class SetRoles(Write):
     def changed_channels(self, _outcome: Outcome, board: BoardState) -> Sequence[str]:
         return board.settings.spaces.sharing_roster(self.space)
 
-    def result(self, answer: Answer, board: BoardState) -> Reply:
+    def result(self, answer: Answer, board: BoardState) -> RolesChanged:
         return RolesChanged(Batch.of(answer).count, left_out=_left_out(board, self))
 
 
-@operation("entrar no espaco", "join_space", result=SpaceEntered, budget=budgets.WRITE)
+@operation("entrar no espaco", "join_space", budget=budgets.WRITE)
 @value
-class JoinSpace(Write):
+class JoinSpace(Write[SpaceEntered]):
     """A request to become a member of a space with the key of a join link."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -245,14 +239,14 @@ class JoinSpace(Write):
         joined = InChannel.of(outcome.answer)
         return [] if joined.existed else board.settings.spaces.sharing_roster(joined.name(board))
 
-    def result(self, answer: Answer, board: BoardState) -> Reply:
+    def result(self, answer: Answer, board: BoardState) -> SpaceEntered:
         joined = InChannel.of(answer)
         return SpaceEntered(joined.name(board), channels_in(board, joined.name(board)), joined.existed)
 
 
-@operation("listar espacos", "spaces", result=SpaceList, budget=budgets.NAMES)
+@operation("listar espacos", "spaces", budget=budgets.NAMES)
 @value
-class ListSpaces(Query):
+class ListSpaces(Query[SpaceList]):
     """A request for one page of the user's spaces, after the name ``after``.
 
     :param names: selects up to 200 spaces. Administrators need not be members.
@@ -274,18 +268,18 @@ class ListSpaces(Query):
     needing_teacher: Annotated[bool, Field("sem_professor needing_teacher", is_true, default=False)] = False
 
 
-@operation("membros do espaco", "space_members", result=SpaceMembers, budget=budgets.NAMES)
+@operation("membros do espaco", "space_members", budget=budgets.NAMES)
 @value
-class ListSpaceMembers(Query):
+class ListSpaceMembers(Query[SpaceMembers]):
     """A request for a space's roster, by a member or an administrator."""
 
     user: Annotated[str, OPTIONAL_USER]
     space: Annotated[str, _SPACE]
 
 
-@operation("conferir mudanca", "check_move", result=MovePreview, budget=budgets.NAMES)
+@operation("conferir mudanca", "check_move", budget=budgets.NAMES)
 @value
-class CheckMove(Query):
+class CheckMove(Query[MovePreview]):
     """A request for who would gain and lose access if a private channel moved into a space."""
 
     user: Annotated[str, OPTIONAL_USER]

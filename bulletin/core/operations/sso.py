@@ -79,9 +79,9 @@ class SsoResult(LoggedIn):
     obstacle: Annotated[str, _text("obstacle")] = ""
 
 
-@operation("entrar sso", "sso_login", result=SsoResult, budget=budgets.WRITE, has_steps=True)
+@operation("entrar sso", "sso_login", budget=budgets.WRITE, has_steps=True)
 @value
-class SsoLogin(Write):
+class SsoLogin(Write[SsoResult]):
     """A request to log in with the provider's ID token.
 
     :param secret: the random secret from which the token's nonce was derived.
@@ -106,13 +106,13 @@ class SsoLogin(Write):
     shared: Annotated[bool, SHARED] = False
     language: Annotated[str, MAIL_LANGUAGE] = ""
 
-    def result(self, answer: Answer, _board: BoardState) -> Reply:
+    def result(self, answer: Answer, _board: BoardState) -> SsoResult:
         return SsoResult(Registered.of(answer).existed, user=self.user)
 
 
-@operation("ficha terminal", "terminal_token", result=Noted, budget=budgets.WRITE)
+@operation("ficha terminal", "terminal_token", budget=budgets.WRITE)
 @value
-class IssueTerminalToken(Write):
+class IssueTerminalToken(Write[Noted]):
     """A request to make ``key`` a token that ends with this login. It replaces the login's earlier one."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -146,9 +146,9 @@ class ProviderShown(Reply):
     join_as: Annotated[str, _JOIN_AS] = ""
 
 
-@operation("ver sso", "sso", result=ProviderShown, budget=budgets.LOOKUP)
+@operation("ver sso", "sso", budget=budgets.LOOKUP)
 @value
-class ShowProvider(Query):
+class ShowProvider(Query[ProviderShown]):
     """A request for the board's OpenID Connect provider. It needs no login."""
 
     tariff = Tariff.FREE
@@ -162,9 +162,9 @@ def _read_provider(fields: Fields) -> SetProvider:
     return request
 
 
-@operation("definir sso", "sso_set", result=Noted, budget=budgets.WRITE, read=_read_provider)
+@operation("definir sso", "sso_set", budget=budgets.WRITE, read=_read_provider)
 @value
-class SetProvider(Write):
+class SetProvider(Write[Noted]):
     """A request to set the provider, or without ``issuer`` to remove it. Only for the control socket.
 
     :param join_as: whether the join rule admits ``members`` or ``guests``. A team's new rule needs it.
@@ -196,9 +196,9 @@ class ProviderChecked(Reply):
     problem: Annotated[str, Field("failure", string, "")] = ""
 
 
-@operation("testar sso", "sso_check", result=ProviderChecked, budget=budgets.LOOKUP, has_steps=True)
+@operation("testar sso", "sso_check", budget=budgets.LOOKUP, has_steps=True)
 @value
-class CheckProvider(Write):
+class CheckProvider(Write[ProviderChecked]):
     """A request that the leader fetch an issuer's keys. Repeat it while pending. Control socket only."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -217,18 +217,18 @@ class UnlinkedAccounts(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar sem sso", "sso_unlinked", result=UnlinkedAccounts, budget=budgets.NAMES)
+@operation("listar sem sso", "sso_unlinked", budget=budgets.NAMES)
 @value
-class ListUnlinked(Query):
+class ListUnlinked(Query[UnlinkedAccounts]):
     """A request for the accounts without an identity, except administrators, bots and removed users."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None
 
 
-@operation("liberar sso", "sso_release", result=Noted, budget=budgets.WRITE)
+@operation("liberar sso", "sso_release", budget=budgets.WRITE)
 @value
-class ReleaseIdentity(Write):
+class ReleaseIdentity(Write[Noted]):
     """A request to let the identity of ``which`` get another account, after an unlinking or a removal."""
 
     user: Annotated[str, OPTIONAL_USER]

@@ -7,7 +7,7 @@ and a query needs a resolver in :mod:`bulletin.core.server.reading`.
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum, StrEnum, auto
 from functools import partial
-from typing import Annotated, ClassVar, Final
+from typing import Annotated, ClassVar, Final, Generic, TypeVar, cast, get_args
 
 import attrs
 
@@ -54,6 +54,9 @@ class ReadLevel(StrEnum):
 
 READ_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 
+OPERATOR: Final = ""
+"""The ``user`` of a request over a control socket. The operator has no name, and an administrator's rights."""
+
 BACKGROUND_DELAY_SECONDS: Final = 0.25
 """The commit delay of small writes that nobody waits for."""
 
@@ -98,8 +101,15 @@ class Tariff(Enum):
     """A large query, which is resent while it runs, and pays for its size once."""
 
 
-class BaseRequest:
-    """The interface of all requests to the generic request path. The defaults suit most operations."""
+Reply_co = TypeVar("Reply_co", bound=Reply, default=Reply, covariant=True)
+"""The class of a request's reply. It is declared, since mypy would infer that it is invariant."""
+
+
+class BaseRequest(Generic[Reply_co]):
+    """The interface of all requests to the generic request path. The defaults suit most operations.
+
+    A request names its reply, as in ``class ShowAbout(Query[About])``.
+    """
 
     __slots__ = ()
 
@@ -121,7 +131,7 @@ class BaseRequest:
 
 
 @value
-class Write(BaseRequest):
+class Write(BaseRequest[Reply_co]):
     """Base class of the requests that change the board."""
 
     changes_nothing: ClassVar[bool] = False
@@ -141,10 +151,10 @@ class Write(BaseRequest):
         """Return how many seconds this request may wait for other accounts' writes, to share their commit."""
         return self.operation.commit_delay
 
-    def result(self, answer: Answer, _board: BoardState, /) -> Reply:
+    def result(self, answer: Answer, _board: BoardState, /) -> Reply_co:
         """Return the result for the client, given the state machine's answer that the write succeeded."""
         build = _RESULT_OF_ANSWER.get(self.operation.result)
-        return Noted() if build is None else build(answer)
+        return cast("Reply_co", Noted() if build is None else build(answer))
 
     def acting_user(self) -> str:
         return self.user
@@ -185,7 +195,7 @@ class Write(BaseRequest):
 
 
 @value
-class Query(BaseRequest):
+class Query(BaseRequest[Reply_co]):
     """Base class of the read-only requests."""
 
     level: Annotated[ReadLevel, READ_LEVEL]
@@ -231,9 +241,17 @@ WRITE_NAMES: Final[set[bytes]] = set()
 """The names of all writes."""
 
 
+def _reply_of(request: type) -> type[Reply]:
+    """Return the class that a request's nearest generic base was given, such as ``About`` of ``Query[About]``."""
+    for base in getattr(request, "__orig_bases__", ()):
+        for reply in get_args(base):
+            if isinstance(reply, type):
+                return reply
+    raise TypeError(f"{request.__name__} must name its reply, as in Query[About]")
+
+
 def operation[Request: Write | Query](
     *names: str,
-    result: type[Reply],
     budget: budgets.Budget,
     read: Callable[[Fields], Write | Query] | None = None,
     safe: bool | None = None,
@@ -258,6 +276,7 @@ def operation[Request: Write | Query](
     """
 
     def add(cls: type[Request]) -> type[Request]:
+        result = _reply_of(cls)
         if issubclass(cls, Write) and not has_steps:
             if cls.draft is Write.draft:
                 raise TypeError(f"{cls.__name__} needs a method draft")

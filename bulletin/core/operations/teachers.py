@@ -16,9 +16,9 @@ from bulletin.core.value_class import value
 from bulletin.core.wire.fields import FLAG, Field, list_of
 
 
-@operation("aceitar convite", "accept_invitation", result=Noted, budget=budgets.WRITE)
+@operation("aceitar convite", "accept_invitation", budget=budgets.WRITE)
 @value
-class AcceptInvitation(Write):
+class AcceptInvitation(Write[Noted]):
     """A request to become a teacher with the key of a teacher's invitation, which this uses up."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -49,9 +49,9 @@ class TeacherList(Reply):
     more: Annotated[bool, Field("more", FLAG)] = False
 
 
-@operation("listar professores", "teachers", result=TeacherList, budget=budgets.NAMES)
+@operation("listar professores", "teachers", budget=budgets.NAMES)
 @value
-class ListTeachers(Query):
+class ListTeachers(Query[TeacherList]):
     """A request for the teachers and the owners of spaces, after the name ``after``. For administrators."""
 
     user: Annotated[str, OPTIONAL_USER] = ""

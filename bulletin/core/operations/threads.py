@@ -15,7 +15,7 @@ from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import SUMMARY_FOR, VOTER
 from bulletin.core.operations.channels import ChannelQuery, PostMark
 from bulletin.core.operations.people_replies import objects_field
-from bulletin.core.operations.replies import Amended, Noted, PublishedPage
+from bulletin.core.operations.replies import Noted, PublishedPage
 from bulletin.core.operations.request_fields import (
     BEFORE,
     LIMIT,
@@ -63,9 +63,9 @@ class ThreadList(PublishedPage):
     ] = ()
 
 
-@operation("listar fios", "threads", result=ThreadList, budget=budgets.THREAD_SUMMARIES)
+@operation("listar fios", "threads", budget=budgets.THREAD_SUMMARIES)
 @value
-class ListThreads(ChannelQuery):
+class ListThreads(ChannelQuery[ThreadList]):
     """A request for the threads that begin below the ``seq`` ``before``.
 
     :param only_open: whether to leave out the resolved ones.
@@ -80,16 +80,16 @@ class ListThreads(ChannelQuery):
     by_last_reply: Annotated[bool, Field("por_resposta by_last_reply", is_true, default=False)] = False
 
 
-@operation("listar sem resposta", "unanswered", result=ThreadList, budget=budgets.CANDIDATES)
+@operation("listar sem resposta", "unanswered", budget=budgets.CANDIDATES)
 @value
-class ListUnanswered(ChannelQuery):
+class ListUnanswered(ChannelQuery[ThreadList]):
     """A request for the open threads that wait for the staff, the longest wait first."""
 
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("resolver", "resolve", result=Amended, budget=budgets.WRITE)
+@operation("resolver", "resolve", budget=budgets.WRITE)
 @value
 class ResolveThread(PostMark):
     """A request to mark the thread of a post as resolved, or as open again. The result is its first post."""
@@ -101,7 +101,7 @@ class ResolveThread(PostMark):
         return [(self.stream, AtPost.of(outcome.answer).seq)]
 
 
-@operation("aceitar", "accept", result=Amended, budget=budgets.WRITE)
+@operation("aceitar", "accept", budget=budgets.WRITE)
 @value
 class AcceptAnswer(ResolveThread):
     """A request to resolve a thread with this reply as its answer, or to take that back and reopen it."""
@@ -110,7 +110,7 @@ class AcceptAnswer(ResolveThread):
         return threads.ACCEPT.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("manter em espera", "keep_waiting", result=Amended, budget=budgets.WRITE)
+@operation("manter em espera", "keep_waiting", budget=budgets.WRITE)
 @value
 class KeepWaiting(ResolveThread):
     """A request to keep the thread of a post open and waiting for a later staff reply, or to undo that."""
@@ -119,7 +119,7 @@ class KeepWaiting(ResolveThread):
         return threads.KEEP_WAITING.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("marcar fio nao lido", "mark_thread_unread", result=Amended, budget=budgets.WRITE)
+@operation("marcar fio nao lido", "mark_thread_unread", budget=budgets.WRITE)
 @value
 class MarkThreadUnread(PostMark):
     """A request to count the thread of a post as one unread post, until the mark is removed."""
@@ -128,7 +128,7 @@ class MarkThreadUnread(PostMark):
         return threads.MARK_THREAD_UNREAD.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("seguir", "follow", result=Amended, budget=budgets.WRITE)
+@operation("seguir", "follow", budget=budgets.WRITE)
 @value
 class FollowThread(PostMark):
     """A request to be notified of later replies in the thread of a post, or to stop that. The result is its first post."""
@@ -137,11 +137,9 @@ class FollowThread(PostMark):
         return threads.FOLLOW.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation(
-    "marcar fio", "mark_thread", result=Noted, budget=budgets.WRITE, commit_delay=BACKGROUND_DELAY_SECONDS
-)
+@operation("marcar fio", "mark_thread", budget=budgets.WRITE, commit_delay=BACKGROUND_DELAY_SECONDS)
 @value
-class MarkThread(Write):
+class MarkThread(Write[Noted]):
     """A request to save that the user has read a thread up to post ``seq``.
 
     :param root: the thread's first post, or 0 for the channel's list of threads.

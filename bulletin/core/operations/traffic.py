@@ -39,16 +39,9 @@ class BusiestAccounts(Reply):
     accounts: Annotated[tuple[AccountTraffic, ...], objects_field("mais_ativos accounts", AccountTraffic)]
 
 
-@operation(
-    "listar mais ativos",
-    "busiest",
-    result=BusiestAccounts,
-    budget=budgets.NAMES,
-    safe=True,
-    has_steps=True,
-)
+@operation("listar mais ativos", "busiest", budget=budgets.NAMES, safe=True, has_steps=True)
 @value
-class ListBusiest(Write):
+class ListBusiest(Write[BusiestAccounts]):
     """A request for the accounts that were busiest in the last five to ten minutes. For administrators.
 
     It changes nothing. It is a `Write` so that it goes to the leader, the only server that sees all writes.

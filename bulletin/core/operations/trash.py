@@ -24,7 +24,7 @@ _COUNT: Final = Integer(0, CLOCK_MAX)
 
 
 @value
-class TrashWrite(Write):
+class TrashWrite(Write[Noted]):
     """Base class of the requests about one space or channel, which must be given by its exact name."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -37,7 +37,7 @@ class TrashWrite(Write):
         return [self.channel]
 
 
-@operation("mover para a lixeira", "trash", result=Noted, budget=budgets.WRITE)
+@operation("mover para a lixeira", "trash", budget=budgets.WRITE)
 @value
 class MoveToTrash(TrashWrite):
     """A request to move a channel or a space to the trash, where it stays for 30 days.
@@ -51,7 +51,7 @@ class MoveToTrash(TrashWrite):
         return trash.TRASH.draft(self.channel, trash.TrashScope(self.whole_space))
 
 
-@operation("restaurar", "restore", result=Noted, budget=budgets.WRITE)
+@operation("restaurar", "restore", budget=budgets.WRITE)
 @value
 class RestoreFromTrash(TrashWrite):
     """A request to restore a channel or a space from the trash."""
@@ -60,7 +60,7 @@ class RestoreFromTrash(TrashWrite):
         return trash.RESTORE.draft(self.channel, None)
 
 
-@operation("apagar da lixeira", "delete_trashed", result=Noted, budget=budgets.ERASURE)
+@operation("apagar da lixeira", "delete_trashed", budget=budgets.ERASURE)
 @value
 class DeleteTrashed(TrashWrite):
     """A request to permanently delete a channel or a space that is in the trash."""
@@ -113,9 +113,9 @@ class TrashList(Reply):
     more: Annotated[bool, Field("more", FLAG)] = False
 
 
-@operation("listar lixeira", "list_trash", result=TrashList, budget=budgets.NAMES)
+@operation("listar lixeira", "list_trash", budget=budgets.NAMES)
 @value
-class ListTrash(Query):
+class ListTrash(Query[TrashList]):
     """A request for the user's own trashed items, after the name ``after``. Administrators get all."""
 
     user: Annotated[str, OPTIONAL_USER] = ""

@@ -32,10 +32,10 @@ class WarningList(Reply):
 
 
 @operation(
-    "listar alertas", "warnings", result=WarningList, budget=budgets.LOOKUP, safe=True, has_steps=True,
+    "listar alertas", "warnings",  budget=budgets.LOOKUP, safe=True, has_steps=True,
 )  # fmt: skip
 @value
-class ListWarnings(Write):
+class ListWarnings(Write[WarningList]):
     """A request for the board's problems with disks, servers, mail, backups and the date. For administrators.
 
     It changes nothing. It is a `Write` so that it goes to the leader, the only server that sends mail.

@@ -14,14 +14,7 @@ from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName, check_shown_name
 from bulletin.core.operations import budgets
-from bulletin.core.operations.replies import (
-    TOKEN_PREFIX,
-    Noted,
-    Posted,
-    Reply,
-    WebhookCreated,
-    WebhookList,
-)
+from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted, WebhookCreated, WebhookList
 from bulletin.core.operations.request_fields import (
     CHANNEL,
     MESSAGE,
@@ -55,9 +48,9 @@ def _new_key(raw: object, field: str) -> str:
 NEW_KEY: Final = Field("chave key", _new_key)
 
 
-@operation("criar gancho", "create_webhook", result=WebhookCreated, budget=budgets.WRITE)
+@operation("criar gancho", "create_webhook", budget=budgets.WRITE)
 @value
-class CreateWebhook(Write):
+class CreateWebhook(Write[WebhookCreated]):
     """A request to create a webhook for a channel.
 
     :param name: the name under which the webhook posts.
@@ -73,7 +66,7 @@ class CreateWebhook(Write):
         change = webhooks.WebhookChange(token_id(self.key), self.name)
         return webhooks.CHANGE_WEBHOOK.draft(self.channel, change)
 
-    def result(self, _answer: Answer, _board: BoardState) -> Reply:
+    def result(self, _answer: Answer, _board: BoardState) -> WebhookCreated:
         return WebhookCreated(token_id(self.key))
 
     def names(self) -> Sequence[NameUse]:
@@ -83,22 +76,22 @@ class CreateWebhook(Write):
         return check_shown_name(board, self.user)
 
 
-@operation("listar ganchos", "webhooks", result=WebhookList, budget=budgets.NAMES)
+@operation("listar ganchos", "webhooks", budget=budgets.NAMES)
 @value
-class ListWebhooks(Query):
+class ListWebhooks(Query[WebhookList]):
     """A request for a channel's webhooks, or for all webhooks and legacy tokens if ``channel`` is empty.
 
     :param author: if not empty, only those that post under this name.
     """
 
-    user: Annotated[str, OPTIONAL_USER]
-    channel: Annotated[str, OPTIONAL_CHANNEL]
+    user: Annotated[str, OPTIONAL_USER] = ""
+    channel: Annotated[str, OPTIONAL_CHANNEL] = ""
     author: Annotated[str, Field("autor author", validation.name, "")] = ""
 
 
-@operation("revogar gancho", "revoke_webhook", result=Noted, budget=budgets.WRITE)
+@operation("revogar gancho", "revoke_webhook", budget=budgets.WRITE)
 @value
-class RevokeWebhook(Write):
+class RevokeWebhook(Write[Noted]):
     """A request to revoke a channel's webhook by its id, or a legacy token if ``channel`` is empty."""
 
     user: Annotated[str, OPTIONAL_USER]
@@ -112,9 +105,9 @@ class RevokeWebhook(Write):
         return [self.channel]
 
 
-@operation("ver gancho", "check_webhook", result=Noted, budget=budgets.LOOKUP, safe=False)
+@operation("ver gancho", "check_webhook", budget=budgets.LOOKUP, safe=False)
 @value
-class CheckWebhook(Query):
+class CheckWebhook(Query[Noted]):
     """A request to check that a key is that of a channel's webhook, or a login's token. It needs no login.
 
     :param may_post: also check that the webhook may post now.
@@ -125,9 +118,9 @@ class CheckWebhook(Query):
     may_post: Annotated[bool, Field("pode_publicar may_post", is_true, default=False)] = False
 
 
-@operation("publicar por gancho", "hook", result=Posted, budget=budgets.WRITE, by_webhook=True)
+@operation("publicar por gancho", "hook", budget=budgets.WRITE, by_webhook=True)
 @value
-class PublishByWebhook(Write):
+class PublishByWebhook(Write[Posted]):
     """A request to post to a channel through a webhook.
 
     Its token must be the webhook's key, or a login token that an earlier version put into a webhook URL. No

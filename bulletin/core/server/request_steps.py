@@ -165,6 +165,6 @@ class Request:
 def internal_request(deadline: float = 0.0) -> Request:
     """Return a request with all permissions, for steps that a server runs on its own behalf."""
     # The steps draft the commands. This write must still be valid, because refusals are explained from it.
-    operation = SetSetting("", PURGED, "", "", None)
+    operation = SetSetting(user="", what=PURGED, value=None)
     incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
     return Request(b"", 1, deadline, incoming, operation, AuthMethod.ADMINISTRATOR)

@@ -58,7 +58,7 @@ class ConfiguredSettings:
 
     def _write(self, server: ServerCore, setting: str, value: str) -> None:
         self._is_writing = True
-        request = SetSetting("", setting, "", "", value)
+        request = SetSetting(user="", what=setting, value=value)
         body = write(request, clock=0, timestamp=server.now.wall, id=token_hex(16))
         server.admin_request(body, self._on_reply)
 

@@ -6,6 +6,7 @@ from urllib.parse import urlsplit
 
 from bulletin.core.board.settings import CHOSEN, GUESSED_PAGE_URL
 from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import OPERATOR
 from bulletin.roles.machine.topology import Topology
 from bulletin.roles.supervisor import banner
 from bulletin.roles.supervisor.layout import HOST
@@ -50,7 +51,7 @@ class PageUrlGuesser:
         if stored and source is None and not _looks_guessed(stored):
             return stored
         if (guess := self._guess(stored, topology)) != stored:
-            await self._request(SetSetting("", GUESSED_PAGE_URL, "", "", guess))
+            await self._request(SetSetting(OPERATOR, GUESSED_PAGE_URL, value=guess))
         return guess
 
     def _guess(self, stored: str, topology: Topology | None) -> str:

@@ -11,7 +11,7 @@ from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.operations.people import CreateLink, ShowAbout
 from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.replies import Result
-from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.table import OPERATOR, Query, ReadLevel, Write
 from bulletin.roles.supervisor.banner import highlight
 
 _log = Logger()
@@ -40,7 +40,7 @@ async def announcement(request: Callable[[Query | Write], Awaitable[Result]], pa
         if about.has_administrator:
             return Announcement()
         key = new_link_key()
-        await request(CreateLink("", LinkKind.SETUP, key))
+        await request(CreateLink(OPERATOR, LinkKind.SETUP, key))
     except Exception:  # noqa: BLE001 - logged and reported; the board works without the link
         _log.failure("Cannot issue a setup link")
         return Announcement(

@@ -48,8 +48,6 @@ _WHOLE_NUMBER: Final = re.compile(r"(-?\d{1,16})(?:\.0+)?")
 _DEVICE_KEY: Final = re.compile("[0-9a-f]{1,64}")
 """A damaged cookie must not make the login invalid."""
 
-_ANY_RESULT: Final[Any] = replies.Result
-
 SECRET_FIELDS: Final = frozenset({"ficha", "token"})
 """These fields are ignored in a query string, because URLs end up in logs and browser histories."""
 
@@ -252,9 +250,7 @@ async def call_operation(
         )
     from_cookie = cookie_token(request, user)
     # Pages retry by themselves. A refused read that waited here would only take the place of another.
-    ask = partial(
-        link.ask, board_request, _ANY_RESULT, id=id_, retries_overload=isinstance(board_request, Write)
-    )
+    ask = partial(link.ask, board_request, id=id_, retries_overload=isinstance(board_request, Write))
     try:
         try:
             token = incoming.token or from_cookie or bearer

@@ -153,10 +153,7 @@ class Downloads:
     ) -> HttpResponse | None:
         is_personal = bool(user or token)
         reader = FileReader(
-            partial(self._link.ask, expected=FileRead, token=token),
-            user,
-            id_,
-            is_local=self._link.has_one_machine,
+            partial(self._link.ask, token=token), user, id_, is_local=self._link.has_one_machine
         )
         access = FileAccess(reader, self._pieces, self._seconds, lambda: request.channel is not None)
         file = await access.open(id_)

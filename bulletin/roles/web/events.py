@@ -16,7 +16,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.basics import History, ListChannels
-from bulletin.core.operations.replies import ChannelNames, PublishedPage, Result, SettingsShown
+from bulletin.core.operations.replies import PublishedPage, Reply
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
@@ -136,7 +136,7 @@ class ListenerEvents:
         """Send the posts that the client has missed, and then ``heads``."""
         self._has_gap = False
         if self._listener.token:
-            settings = (await self._ask(ShowSettings(_LEVEL, "", "", mine=True), SettingsShown)).settings
+            settings = (await self._ask(ShowSettings(_LEVEL, mine=True))).settings
             self._private, self._is_invite_only = set(settings["privados"]), settings[POLICY] == INVITE_ONLY
         heads = await self._read_channel_heads()
         channels = [*heads]
@@ -154,10 +154,10 @@ class ListenerEvents:
 
     async def _read_channel_heads(self) -> dict[Stream, int]:
         """Return the heads of the readable channels, and forget the others, so a return replays nothing."""
-        listed = await self._ask(ListChannels(_LEVEL, mine=True), ChannelNames)
+        listed = await self._ask(ListChannels(_LEVEL, mine=True))
         seqs = dict(zip(listed.names, listed.seqs, strict=True))
         while listed.more:
-            listed = await self._ask(ListChannels(_LEVEL, listed.names[-1], mine=True), ChannelNames)
+            listed = await self._ask(ListChannels(_LEVEL, listed.names[-1], mine=True))
             seqs.update(zip(listed.names, listed.seqs, strict=True))
         heads = {_channel(name): seq for name, seq in seqs.items() if seq is not None and self._follows(name)}
         for channel in self._heads.keys() - {*heads, self._inbox}:
@@ -282,8 +282,8 @@ class ListenerEvents:
         self, stream: Stream, since: int | None, limit: int, before: int | None = None
     ) -> PublishedPage:
         query = PageQuery(stream.kind, stream.name, None, since, before, limit)
-        return await self._ask(History(_LEVEL, query), PublishedPage)
+        return await self._ask(History(_LEVEL, query))
 
-    async def _ask[AnyResult: Result](self, query: Query, expected: type[AnyResult]) -> AnyResult:
+    async def _ask[R: Reply](self, query: Query[R]) -> R:
         await self._flush()  # A slow client slows its reads, and a slow read holds back no event.
-        return await self._reads.ask(self._stream, query, expected, self._listener.token or None)
+        return await self._reads.ask(self._stream, query, self._listener.token or None)

@@ -248,10 +248,9 @@ class ChangeFeed:
         cursor = self._cursor if subscriptions else ""
         request = ListChanges(
             ReadLevel.LINEARIZABLE,
-            "",
-            cursor,
-            credentials,
-            len(due),
+            cursor=cursor,
+            listeners=credentials,
+            present=len(due),
             reaction_counts=True,
             caches_people=True,
             attention=True,

@@ -8,7 +8,6 @@ from twisted.internet.defer import Deferred
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.operations.people import ShowAbout
-from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.push.services import Origin
 
@@ -46,7 +45,7 @@ class PageOrigin:
             return
         self._asked_at = self._seconds()
         try:
-            about = await self._link.ask(ShowAbout(level), About)
+            about = await self._link.ask(ShowAbout(level))
         except (Refused, NoAnswer) as error:
             is_outage = isinstance(error, NoAnswer) or error.refusal.retry_after is not None
             if is_outage and not self._has_answered:

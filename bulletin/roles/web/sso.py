@@ -26,7 +26,6 @@ from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.operations.people import ShowAbout
-from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.sso import ProviderShown, ShowProvider, derive
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.server.push.services import split_url
@@ -142,10 +141,10 @@ class SingleSignOn:
         return await call_operation(self._link, _OPERATION, request, fields, on_login=forget_secret)
 
     async def _has_mail(self) -> bool:
-        return (await self._link.ask(ShowAbout(ReadLevel.LOCAL), About)).has_mail
+        return (await self._link.ask(ShowAbout(ReadLevel.LOCAL))).has_mail
 
     async def _provider(self) -> tuple[ProviderShown, Discovery]:
-        provider = await self._link.ask(ShowProvider(ReadLevel.LINEARIZABLE), ProviderShown)
+        provider = await self._link.ask(ShowProvider(ReadLevel.LINEARIZABLE))
         if not (provider.issuer and split_url(provider.redirect_uri)):
             raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
         discovery, expires_at = self._discovered.get(provider.issuer, (None, 0.0))

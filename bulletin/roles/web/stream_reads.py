@@ -8,7 +8,7 @@ from twisted.python.failure import Failure
 
 from bulletin.client.connection import BoardConnection, NoAnswer
 from bulletin.client.request_window import RequestWindow
-from bulletin.core.operations.replies import Result
+from bulletin.core.operations.replies import Reply
 from bulletin.core.operations.table import Query
 from bulletin.roles.web.streams import EventStream
 
@@ -29,27 +29,23 @@ class StreamReads:
         self._window: Final = RequestWindow(monotonic, float("inf"), READS_MAX, READS_MAX, READS_MAX)
         self._waiting: Final[dict[tuple[Query, str | None], _Waiting]] = {}
 
-    async def ask[AnyResult: Result](
-        self, stream: EventStream, query: Query, expected: type[AnyResult], token: str | None
-    ) -> AnyResult:
-        answer: Deferred[AnyResult] = Deferred()
+    async def ask[R: Reply](self, stream: EventStream, query: Query[R], token: str | None) -> R:
+        answer: Deferred[R] = Deferred()
         waiting = self._waiting.setdefault((query, token), [])
         waiting.append((stream, answer))
         if len(waiting) == 1:
-            Deferred.fromCoroutine(self._read(stream.account, query, expected, token))
+            Deferred.fromCoroutine(self._read(stream.account, query, token))
         return await answer
 
-    async def _read[AnyResult: Result](
-        self, account: str, query: Query, expected: type[AnyResult], token: str | None
-    ) -> None:
+    async def _read[R: Reply](self, account: str, query: Query[R], token: str | None) -> None:
         await self._window.acquire(account)
         # A read that has been sent may be older than what a later stream has heard of.
         waiting = self._waiting.pop((query, token))
-        outcome: AnyResult | Failure
+        outcome: R | Failure
         try:
             if not any(stream.is_open for stream, _ in waiting):
                 raise NoAnswer(write=False)
-            outcome = await self._link.ask(query, expected, token=token, retries_overload=False)
+            outcome = await self._link.ask(query, token=token, retries_overload=False)
         except Exception:  # noqa: BLE001 - raised in each stream
             outcome = Failure()
         self._window.release(0.0, account)

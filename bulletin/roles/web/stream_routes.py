@@ -8,7 +8,7 @@ from bulletin.client.connection import ALL_TOPICS, BoardConnection
 from bulletin.core.board.text import validation
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.operations.bots import ListUpdates, Updates, valid_cursor
+from bulletin.core.operations.bots import ListUpdates, valid_cursor
 from bulletin.core.operations.feed import NAME_PREFIX
 from bulletin.core.operations.replies import TOKEN_PREFIX
 from bulletin.core.operations.table import ReadLevel
@@ -157,7 +157,7 @@ class StreamRoutes:
             return await call_operation(self._link, "updates", request)
         cursor = header(request, "last-event-id") or dict(query_fields(request)).get("cursor", "")
         query = ListUpdates(ReadLevel.LINEARIZABLE, user, cursor and valid_cursor(cursor, "cursor"))
-        first = await self._link.ask(query, Updates, token=token or None)
+        first = await self._link.ask(query, token=token or None)
         stream = self._open(request, (token and await self.feed.admit(token)) or "")
         if stream is not None:
             updates = UpdateStream(self._reads, stream, query, token or None)

@@ -11,7 +11,6 @@ from typing import Final
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.errors import N_
 from bulletin.core.operations.email import StopSummaries
-from bulletin.core.operations.replies import Noted
 from bulletin.i18n import Language
 from bulletin.roles.web.errors import HttpResponse, preferred_language
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -44,7 +43,7 @@ async def handle_unsubscribe(link: BoardConnection, request: StreamingRequest) -
         return _page(200, language, _QUESTION, has_button=True)
     key = request.path.decode("latin-1").removeprefix(UNSUBSCRIBE_PATH).rstrip("/.>")
     try:
-        await link.ask(StopSummaries("", key), Noted)
+        await link.ask(StopSummaries(user="", key=key))
     except (Refused, NoAnswer) as error:
         if isinstance(error, Refused) and error.refusal.retry_after is None:
             return _page(404, language, _INVALID)

@@ -48,7 +48,7 @@ class UpdateStream:
                 await self._send(first)
             while self._is_due and self._stream.is_open:
                 self._is_due = False
-                await self._send(await self._reads.ask(self._stream, self._query, Updates, self._token))
+                await self._send(await self._reads.ask(self._stream, self._query, self._token))
         except Refused, NoAnswer:
             self._is_due = True  # The feed's next poll retries, or ends the stream if the token is invalid.
         finally:

@@ -31,7 +31,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.operations.basics import Publish
 from bulletin.core.operations.english import with_wire_names
-from bulletin.core.operations.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
+from bulletin.core.operations.replies import TOKEN_PREFIX
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import ReadLevel
 from bulletin.roles.web.api import fields_in_query, query_fields, read_operation, unused_parameters
@@ -93,16 +93,12 @@ class Uploads:
             raise _too_large()
         result: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name}
         send = partial(
-            upload,
-            partial(self._link.ask, expected=PieceStored, token=token),
-            user,
-            id_,
-            is_local=self._link.has_one_machine,
+            upload, partial(self._link.ask, token=token), user, id_, is_local=self._link.has_one_machine
         )
         try:
             result["tamanho"] = await self._store(request.body, send, account, limit)
             if post is not None:
-                result["seq"] = (await self._link.ask(post, Posted, token=token)).seq
+                result["seq"] = (await self._link.ask(post, token=token)).seq
         except (Refused, Disconnected) as error:
             # The client never learns the id, so it cannot resume: cancel the upload. During an outage,
             # skip that, since it would only delay the response.
@@ -123,7 +119,7 @@ class Uploads:
 
         async def settings(scope: str) -> dict[str, Any]:
             request = ShowSettings(ReadLevel.LINEARIZABLE, user, scope, mine=True)
-            return (await self._link.ask(request, SettingsShown, token=token)).settings
+            return (await self._link.ask(request, token=token)).settings
 
         board = await settings("")
         # The board refuses an invalid token, and lists a user's logins only if the token is that user's.

@@ -17,7 +17,7 @@ from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
 SERVERS = b"A", b"B"
 READ = request_codec.write(requests.ListUsers(table.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1")
 DOWNLOAD = request_codec.write(
-    files.Download(table.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
+    files.Download(table.ReadLevel.LOCAL, user="", file="ab" * 16), clock=1, timestamp=WALL, id="3"
 )
 WRITE = request_codec.write(requests.Publish("ana", "geral", "oi"), clock=1, timestamp=WALL, id="2")
 

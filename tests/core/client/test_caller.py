@@ -203,7 +203,7 @@ class ReplyTests(SynchronousTestCase):
     def test_invalid_request_is_refused_locally(self):
         """The client validates by the server's rules, and sends nothing."""
         harness = Harness()
-        harness.call(Publish("ana", "geral", ""))
+        harness.call(Publish("ana", "geral", message=""))
         harness.call(Login("servers"))
         harness.call(Publish("ana", "geral", "x" * 70_000))
         self.assertEqual(harness.sent, [])
@@ -440,7 +440,7 @@ class InvalidReplyTests(SynchronousTestCase):
         """The replies are for another operation, for another session, or in two frames."""
         harness = Harness()
         harness.call()
-        other = request_codec.write(CreateChannel("", "x"), clock=1, timestamp=1.0, id="00ff:1")
+        other = request_codec.write(CreateChannel(user="", channel="x"), clock=1, timestamp=1.0, id="00ff:1")
         harness.answer(ChannelCreated(existing=False), body=other)
         harness.answer(body=request_codec.write(Login("ana"), clock=1, timestamp=1.0, id="abcd:1"))
         header = request_codec.read(harness.sent[0][1]).header

@@ -262,7 +262,7 @@ class AnswerTests(SynchronousTestCase):
     def test_state_machine_answer_without_an_error_becomes_the_result_type_of_its_request(self):
         for request, result in (
             (requests.Login("ana"), LoggedIn(True)),
-            (requests.CreateChannel("", "geral"), ChannelCreated(True)),
+            (requests.CreateChannel(user="", channel="geral"), ChannelCreated(True)),
             (requests.Publish("ana", "geral", "oi"), Posted("k:1", 5, Receipt(7, 2, RECEIPT.chain))),
             (requests.Send("ana", "bia", "oi"), Posted("k:1", 5, Receipt(7, 2, RECEIPT.chain))),
         ):

@@ -88,7 +88,7 @@ class OperationTests(RequestsCase):
         for name, field in itertools.product(
             ("cadastrar canal", "channel", "cadastrarCanal"), ("canal", "channel", "name")
         ):
-            self.assert_accepted(name, {field: "geral"}, CreateChannel("", "geral"))
+            self.assert_accepted(name, {field: "geral"}, CreateChannel(user="", channel="geral"))
             self.assert_accepted(name, {field: "geral", "user": "ana"}, CreateChannel("ana", "geral"))
 
     def test_list_channels_is_accepted_under_all_its_names(self):
@@ -179,8 +179,12 @@ class FieldTests(RequestsCase):
         self.assert_accepted("login", {"user": "ana", **extra}, Login("ana"))
 
     def test_first_non_empty_alias_of_a_field_is_used(self):
-        self.assert_accepted("channel", {"name": "c", "channel": "b", "canal": "a"}, CreateChannel("", "a"))
-        self.assert_accepted("channel", {"name": "c", "channel": "", "canal": None}, CreateChannel("", "c"))
+        self.assert_accepted(
+            "channel", {"name": "c", "channel": "b", "canal": "a"}, CreateChannel(user="", channel="a")
+        )
+        self.assert_accepted(
+            "channel", {"name": "c", "channel": "", "canal": None}, CreateChannel(user="", channel="c")
+        )
         self.assert_accepted(
             "message",
             {"user": "", "src": "ana", "receptor": None, "to": "bia", "message": "", "content": "oi"},
@@ -260,13 +264,15 @@ class FieldTests(RequestsCase):
             self.assert_accepted("publish", {**post, "message": sent}, Publish("ana", "geral", read_))
         self.assert_invalid("publish", {**post, "message": "\v\f"}, "message", Reason.EMPTY)
         self.assert_accepted(
-            "search", {"texto": "a\vb"}, Search(ReadLevel.LINEARIZABLE, "", "a\nb", None, None, 50)
+            "search",
+            {"texto": "a\vb"},
+            Search(ReadLevel.LINEARIZABLE, user="", text="a\nb", channel=None, before=None, limit=50),
         )
         topic = {"user": "ana", "canal": "geral", "ajuste": "topico"}
         self.assert_accepted(
             "set",
             {**topic, "valor": "Aula 1\v\r\nRedes\n"},
-            SetSetting("ana", "topico", "geral", "", "Aula 1 Redes"),
+            SetSetting("ana", "topico", "geral", value="Aula 1 Redes"),
         )
 
     def test_error_message_locates_the_invalid_character(self):

@@ -79,9 +79,9 @@ class NewFeatureTests(AccountsTestCase):
             live=lambda *_: Live.POST | Live.ROOT,
         )  # fmt: skip
 
-        @operation("marcar", "flag", result=Amended, budget=budgets.WRITE)
+        @operation("marcar", "flag", budget=budgets.WRITE)
         @value
-        class FlagPost(Write):
+        class FlagPost(Write[Amended]):
             user: Annotated[str, USER]
             channel: Annotated[str, CHANNEL]
             seq: Annotated[int, SEQ]
@@ -234,16 +234,21 @@ class DeclarationTests(SynchronousTestCase):
 
     def test_write_must_say_how_its_command_and_its_result_are_built(self):
         @value
-        class WithoutDraft(Write):
+        class WithoutDraft(Write[Amended]):
             pass
 
         @value
-        class WithoutResult(Write):
+        class WithoutResult(Write[About]):
             def draft(self):
                 return PIN.draft("geral", None)
 
-        self.assertRaises(TypeError, operation("x", "x", result=Amended, budget=budgets.WRITE), WithoutDraft)
-        self.assertRaises(TypeError, operation("x", "x", result=About, budget=budgets.WRITE), WithoutResult)
+        @value
+        class WithoutReply(Write):
+            def draft(self):
+                return PIN.draft("geral", None)
+
+        for request in WithoutDraft, WithoutResult, WithoutReply:
+            self.assertRaises(TypeError, operation("x", "x", budget=budgets.WRITE), request)
 
     def test_state_machine_imports_every_command_and_change_rule(self):
         """The offline commands replay the log, and import only the state machine."""

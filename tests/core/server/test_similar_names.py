@@ -33,7 +33,7 @@ class SimilarNameTests(SynchronousTestCase):
         for make_request, field, known in (
             (lambda careful: Login("Maria", careful), "user", "maria"),
             (lambda careful: Publish("Maria", "geral", "oi", careful), "user", "maria"),
-            (lambda careful: CreateChannel("", "Geral", careful), "canal", "geral"),
+            (lambda careful: CreateChannel(user="", channel="Geral", careful=careful), "canal", "geral"),
         ):
             self.assertIsNone(self.refused(make_request(False)))
             self.assertEqual(
@@ -42,7 +42,7 @@ class SimilarNameTests(SynchronousTestCase):
 
     def test_invisible_name_is_refused_as_empty(self):
         refusal = Refusal(Code.INVALID_FIELD, "canal", Reason.EMPTY)
-        self.assertEqual(self.refused(CreateChannel("", "\u200b")), refusal)
+        self.assertEqual(self.refused(CreateChannel(user="", channel="\u200b")), refusal)
 
     def test_existing_and_clearly_new_names_are_accepted(self):
         for name in ("maria", "josé", "mario"):
@@ -51,10 +51,7 @@ class SimilarNameTests(SynchronousTestCase):
     def test_refusal_of_a_misspelled_channel_or_user_suggests_the_name_if_the_request_sets_careful(self):
         for request, refusal in (
             (Publish("maria", "GERAL", "oi", True), Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral")),
-            (
-                Send("maria", "jose\u0301", "oi", True),
-                Refusal(Code.NO_SUCH_USER, "receptor", similar="josé"),
-            ),
+            (Send("maria", "jose\u0301", "oi", True), Refusal(Code.NO_SUCH_USER, "receptor", similar="josé")),
             (Publish("maria", "GERAL", "oi"), None),
             (Publish("maria", "redes", "oi", True), None),
             (Send("maria", "josé", "oi", True), None),
@@ -63,7 +60,7 @@ class SimilarNameTests(SynchronousTestCase):
                 Refusal(Code.NO_SUCH_USER, "qual", similar="josé"),
             ),
             (
-                SetSetting("maria", TOPIC, "GERAL", "", "x"),
+                SetSetting("maria", TOPIC, "GERAL", value="x"),
                 Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral"),
             ),
             (SetSetting("maria", MUTED, "geral", "ana", 9), None),

@@ -49,7 +49,9 @@ class ExposedBoardTests(SynchronousTestCase):
 
     def test_board_whose_operator_chose_the_open_policy_stays_open(self):
         replies = []
-        body = request_codec.write(SetSetting("", POLICY, "", "", OPEN), clock=0, timestamp=1.0, id="policy")
+        body = request_codec.write(
+            SetSetting(user="", what=POLICY, value=OPEN), clock=0, timestamp=1.0, id="policy"
+        )
         self.board.leader.core.admin_request(body, replies.append)
         self.board.until(lambda: replies)
         self.expose()
@@ -68,7 +70,9 @@ class PageUrlTests(SynchronousTestCase):
             (PAGE_URL, ADDRESS, INVITE_ONLY),
             (POLICY, OPEN, OPEN),
         ):
-            body = request_codec.write(SetSetting("", setting, "", "", url), clock=0, timestamp=1.0, id=url)
+            body = request_codec.write(
+                SetSetting(user="", what=setting, value=url), clock=0, timestamp=1.0, id=url
+            )
             board.leader.core.admin_request(body, lambda _: None)
             board.run_roles(2, address=None)
             self.assertEqual(board.leader.replica.board.settings.policy, policy, url)
@@ -100,7 +104,9 @@ class ClosedUntilSetupTests(SynchronousTestCase):
     def test_the_policy_that_the_founder_chooses_outlasts_a_restart(self):
         board, replies = self.board, []
         board.run_roles(10)
-        body = request_codec.write(CreateLink("", LinkKind.SETUP, KEY), clock=0, timestamp=1.0, id="link")
+        body = request_codec.write(
+            CreateLink(user="", kind=LinkKind.SETUP, key=KEY), clock=0, timestamp=1.0, id="link"
+        )
         board.leader.core.admin_request(body, replies.append)
         board.until(lambda: replies)
         board.ask("setup", key=KEY, user="ana", password="a password", board_name="3A", policy=OPEN)

@@ -209,7 +209,11 @@ class ControlTests(TestCase):
 
         async def outcome_type():
             try:
-                return type(await send_request(admin, SetSetting("", TOPIC, "geral", "", "x" * 500)))
+                return type(
+                    await send_request(
+                        admin, SetSetting(user="", what=TOPIC, channel="geral", value="x" * 500)
+                    )
+                )
             except UserError as error:
                 return type(error)
 
@@ -240,7 +244,9 @@ class ControlTests(TestCase):
         )
         self.listen(self.data, fake_server("alfa"))
         with self.assertRaises(UserError) as raised:
-            await send_request(admin, SetSetting("", TOPIC, "geral", "", "x" * REQUEST_BYTES_MAX))
+            await send_request(
+                admin, SetSetting(user="", what=TOPIC, channel="geral", value="x" * REQUEST_BYTES_MAX)
+            )
         self.assertIn(Refusal(Code.TOO_LARGE).sentence("en"), Language().translate_error(raised.exception))
 
     async def test_socket_works_in_a_directory_whose_path_exceeds_the_unix_limit(self):

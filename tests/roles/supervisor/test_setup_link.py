@@ -41,7 +41,7 @@ class SetupLinkTests(SynchronousTestCase):
     def test_announcement_says_whether_the_board_is_closed(self):
         self.assertFalse(self.announce(self.control_request).is_closed)
         self.successResultOf(
-            Deferred.fromCoroutine(self.control_request(SetSetting("", POLICY, "", "", INVITE_ONLY)))
+            Deferred.fromCoroutine(self.control_request(SetSetting(user="", what=POLICY, value=INVITE_ONLY)))
         )
         self.assertTrue(self.announce(self.control_request).is_closed)
 

@@ -200,10 +200,10 @@ class ReadTests(SynchronousTestCase):
         in_flight, streams = [], [Mock(is_open=True) for _ in range(20)]
         link = Mock(ask=Mock(side_effect=lambda *_, **__: in_flight.append(Deferred()) or in_flight[-1]))
         reads = StreamReads(link)
-        *_, last = [Deferred.fromCoroutine(reads.ask(each, "query", dict, each.token)) for each in streams]
+        *_, last = [Deferred.fromCoroutine(reads.ask(each, "query", each.token)) for each in streams]
         streams[-1].is_open = False
         for left in range(len(streams) - 1, 0, -1):
             self.assertEqual(len(in_flight), min(left, READS_MAX))
             in_flight.pop(0).callback(None)
         self.failureResultOf(last, NoAnswer)
-        link.ask.assert_called_with("query", dict, token=streams[-2].token, retries_overload=False)
+        link.ask.assert_called_with("query", token=streams[-2].token, retries_overload=False)

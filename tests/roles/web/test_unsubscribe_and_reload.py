@@ -41,7 +41,7 @@ class UnsubscribeTests(WebTestCase):
             self.assertRegex(page.head.lower(), "content-type: text/html; charset=utf-8")
             self.assertRegex(page.head, "default-src 'none'")
             sent = {each.request for each in self.board.seen if isinstance(each.request, StopSummaries)}
-            self.assertEqual(sent, {StopSummaries("", KEY)} if method == "POST" else set())
+            self.assertEqual(sent, {StopSummaries(user="", key=KEY)} if method == "POST" else set())
             texts.add(html)
         self.assertEqual(len(texts), 4)
 

@@ -165,7 +165,7 @@ def user_name_refusal(board: StateMachine, name: str) -> Refusal | None:
 def display_name_refusal(board: StateMachine, user: str, name: str) -> Refusal | None:
     if board.settings.users.by_display_name(name):
         return Refusal(Code.NAME_IN_USE, "apelido")
-    return check_new_names(board, SetSetting(user, DISPLAY_NAME, "", "", name))
+    return check_new_names(board, SetSetting(user, DISPLAY_NAME, value=name))
 
 
 def suggest_name(claims: Claims, refusal_of: Callable[[str], Refusal | None], login_name: str = "") -> str:

@@ -80,7 +80,9 @@ class PushOperations:
     async def _public_key(self, request: Request) -> str:
         """Return the VAPID public key, creating it if the board has none. Of concurrent creations, the first wins."""
         if self._dispatcher.board.settings.get(VAPID_KEY) is None:
-            as_server = attrs.evolve(request, operation=ShowPushKey(""), auth_method=AuthMethod.ADMINISTRATOR)
+            as_server = attrs.evolve(
+                request, operation=ShowPushKey(user=""), auth_method=AuthMethod.ADMINISTRATOR
+            )
             change = draft_change(VAPID_KEY, "", "", list(self._dispatcher.gateway.new_key()))
             now = self._requests.now()
             await self._requests.command(as_server, now, change, deduplicate=False)

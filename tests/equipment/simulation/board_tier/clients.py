@@ -322,7 +322,7 @@ class SimulatedClient(Machine):
         match outcome:
             case LoggedIn(token=token) if token and isinstance(request, PasswordLogin):
                 if request.user == PASSWORD_USERS[0] and not self._tokens:
-                    administrator = SetSetting("", ADMINISTRATOR, "", request.user, value=True)
+                    administrator = SetSetting(user="", what=ADMINISTRATOR, which=request.user, value=True)
                     self.administer(self.rng.choice(self._cluster.servers), administrator)
                 self._tokens[request.user] = token
             case Refusal(code=Code.NOT_AUTHORIZED) if call.token:
@@ -354,7 +354,7 @@ class SimulatedClient(Machine):
                 for setting in THREADED, ANONYMOUS_QUESTIONS:  # Chance would rarely set both.
                     self.administer(
                         self.rng.choice(self._cluster.servers),
-                        SetSetting("", setting, channel, "", value=True),
+                        SetSetting(user="", what=setting, channel=channel, value=True),
                     )
             case _, GroupOpened(channel) if channel not in self._cluster.groups:
                 self._cluster.groups.append(channel)
@@ -588,12 +588,12 @@ class SimulatedClient(Machine):
         none = None, None
         return rng.choice(
             (
-                SetSetting(user, TOPIC, channel, "", rng.choice((self._text(), None))),
+                SetSetting(user, TOPIC, channel, value=rng.choice((self._text(), None))),
                 SetSetting(user, ROLE, channel, other, rng.choice((OWNER, MODERATOR, MEMBER, None))),
-                SetSetting(user, PRIVATE, channel, "", rng.choice((True, *none))),
+                SetSetting(user, PRIVATE, channel, value=rng.choice((True, *none))),
                 SetSetting(user, MUTED, rng.choice((channel, "")), other, rng.choice((0.5, None))),
-                SetSetting(user, READ_POSITION, "", channel, rng.randrange(100)),
-                SetSetting(user, TOKEN, "", token_id(self._tokens[user]), None),
+                SetSetting(user, READ_POSITION, which=channel, value=rng.randrange(100)),
+                SetSetting(user, TOKEN, which=token_id(self._tokens[user]), value=None),
                 self._admin_setting(user),
             )
         )
@@ -614,15 +614,14 @@ class SimulatedClient(Machine):
                 user,
                 what,
                 rng.choice((EPHEMERAL_CHANNEL, OWNED_CHANNEL)) if what == TITLE else EPHEMERAL_CHANNEL,
-                "",
-                value,
+                value=value,
             )
         if rng.random() < 0.3:
-            return SetSetting(user, SHARED_QUOTA, "", "", rng.choice((3 * PIECE_BYTES, None)))
+            return SetSetting(user, SHARED_QUOTA, value=rng.choice((3 * PIECE_BYTES, None)))
         if self._cluster.options.favours_conversations and rng.random() < 0.3:
             limit = rng.choice((CHANNEL_LIMIT, GROUP_LIMIT, FILE_LIMIT))
-            return SetSetting(user, limit, "", "", rng.choice((rng.randint(1, 6), None)))
-        return SetSetting(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITE_ONLY)))
+            return SetSetting(user, limit, value=rng.choice((rng.randint(1, 6), None)))
+        return SetSetting(user, POLICY, value=rng.choice((None, None, ACCOUNTS, INVITE_ONLY)))
 
     def _shared_write(self) -> tuple[Write, str]:
         """Return a request to post, and an operation id for it from the pool that all clients share.

@@ -105,7 +105,7 @@ def _membership(rng: Random, scene: Scene) -> Write:
         (
             *[OpenGroup(user, tuple(members))] * 3,
             CreateChannel(user, channel, threads=True),
-            SetSetting(user, kind, rng.choice((channel, *scene.groups[-1:])), "", rng.choice((True, None))),
+            SetSetting(user, kind, rng.choice((channel, *scene.groups[-1:])), value=rng.choice((True, None))),
             DeleteRecent(user, rng.choice((*scene.accounts, *scene.others))),
         )
     )
@@ -116,5 +116,5 @@ def _read(rng: Random, level: ReadLevel, scene: Scene) -> Query:
     history = History(level, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 20))
     if rng.random() < 0.1:  # The simulated store builds its whole index for this.
         listed = rng.choice((scene.channels[0], *scene.groups))
-        return ListThreads(ReadLevel.LINEARIZABLE, "", listed, limit=rng.choice((2, 50)))
-    return rng.choice((history, history, ShowSettings(level, user, ""), ShowSettings(level, user, channel)))
+        return ListThreads(ReadLevel.LINEARIZABLE, user="", channel=listed, limit=rng.choice((2, 50)))
+    return rng.choice((history, history, ShowSettings(level, user), ShowSettings(level, user, channel)))

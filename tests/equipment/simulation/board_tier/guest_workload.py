@@ -75,16 +75,27 @@ class GuestClient(SpaceClient):
         user, channel = rng.choice((*VISITORS, *GROUP_USERS[1:-1])), rng.choice(PUBLIC)
         return rng.choice(
             (
-                *[SetSetting("", POLICY, "", "", INVITE_ONLY)] * 2,
-                SetSetting("", PURPOSE, "", "", TEAM),
-                SetSetting("", MAY_INVITE, "", rng.choice((TEACHER, user)), rng.choice((True, None))),
-                CreateLink(
-                    "", LinkKind.INVITE, _KEY, for_guests=True, channels=(channel,), guest_until=_FUTURE
+                *[SetSetting(user="", what=POLICY, value=INVITE_ONLY)] * 2,
+                SetSetting(user="", what=PURPOSE, value=TEAM),
+                SetSetting(
+                    user="",
+                    what=MAY_INVITE,
+                    which=rng.choice((TEACHER, user)),
+                    value=rng.choice((True, None)),
                 ),
-                *[SetSetting("", GUEST, "", user, rng.choice((True, True, True, None)))] * 2,
-                SetSetting("", GUEST_UNTIL, "", user, rng.choice((_PAST, _FUTURE, None))),
-                SetSetting("", ROLE, channel, user, rng.choice((MEMBER, None))),
-                SetSetting("", PRIVATE, PUBLIC[1], "", rng.choice((True, None, None))),
+                CreateLink(
+                    user="",
+                    kind=LinkKind.INVITE,
+                    key=_KEY,
+                    for_guests=True,
+                    channels=(channel,),
+                    guest_until=_FUTURE,
+                ),
+                *[SetSetting(user="", what=GUEST, which=user, value=rng.choice((True, True, True, None)))]
+                * 2,
+                SetSetting(user="", what=GUEST_UNTIL, which=user, value=rng.choice((_PAST, _FUTURE, None))),
+                SetSetting(user="", what=ROLE, channel=channel, which=user, value=rng.choice((MEMBER, None))),
+                SetSetting(user="", what=PRIVATE, channel=PUBLIC[1], value=rng.choice((True, None, None))),
             )
         )
 
@@ -98,7 +109,7 @@ class GuestClient(SpaceClient):
             Send(user, others[0], "oi"),
             OpenGroup(user, others),
             PinPost(user, channel, 1),
-            SetSetting(user, TOPIC, channel, "", "assunto"),
+            SetSetting(user, TOPIC, channel, value="assunto"),
             History(level, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 20)),
             ShowSettings(level, user, rng.choice((channel, ""))),
             rng.choice((ListUsers, ListChannels, ListPeople))(level),

@@ -95,13 +95,13 @@ class MaliciousVisitor(SimulatedClient):
         requests: tuple[Write | Query, ...] = (
             History(level, PageQuery(StreamKind.CHANNEL, group, None, None, None, 5)),
             ShowSettings(level, self._account, group),
-            ListThreads(level, "", group),
+            ListThreads(level, user="", channel=group),
             Search(level, self._account, "client", group, None, 5),
             SetSetting(user, ROLE, group, user, rng.choice((OWNER, "membro"))),
             SetSetting(user, ROLE, group, rng.choice(GROUP_USERS), None),
             SetSetting(user, *rng.choice(((PRIVATE, group, "", None), (REMOVED, group, "", True)))),
             Publish(user, group, self._text(), reply=rng.randrange(2)),
-            EditPost(user, False, group, 1, ""),
+            EditPost(user, False, group, 1, message=""),
             CastVote(user, group, 1, (1,)),
             rng.choice((FollowThread, ResolveThread, PinPost))(user, group, 1),
             MarkThread(user, group, 0, 1),
@@ -157,12 +157,12 @@ class MaliciousMember(MaliciousVisitor):
             (
                 CreateChannel(MEMBER, MEMBERS_CHANNEL),
                 SetSetting(MEMBER, MUTED, rng.choice((MEMBERS_CHANNEL, OWNED_CHANNEL, "")), user, 60),
-                SetSetting(MEMBER, BANNED, "", user, value=True),
-                SetSetting(MEMBER, ADMINISTRATOR, "", MEMBER, value=True),
+                SetSetting(MEMBER, BANNED, which=user, value=True),
+                SetSetting(MEMBER, ADMINISTRATOR, which=MEMBER, value=True),
                 SetSetting(MEMBER, ROLE, OWNED_CHANNEL, MEMBER, OWNER),
-                SetSetting(MEMBER, PRIVATE, OWNED_CHANNEL, "", None),
-                EditPost(MEMBER, False, OWNED_CHANNEL, seq, ""),
-                EditPost(MEMBER, True, user, seq, ""),
+                SetSetting(MEMBER, PRIVATE, OWNED_CHANNEL, value=None),
+                EditPost(MEMBER, False, OWNED_CHANNEL, seq, message=""),
+                EditPost(MEMBER, True, user, seq, message=""),
                 React(MEMBER, True, user, seq, "👍"),
                 Send(MEMBER, user, self._text()),
                 Publish(user, CHANNELS[0], self._text()),
@@ -203,7 +203,7 @@ class MaliciousAdministrator(MaliciousVisitor):
             return ListReports(level, SNOOP)
         changes = ListChanges(level, SNOOP, self._cursor)
         return rng.choice(
-            (changes, changes, ListChannels(level), ShowSettings(level, SNOOP, "", rng.random() < 0.5))
+            (changes, changes, ListChannels(level), ShowSettings(level, SNOOP, audit_log=rng.random() < 0.5))
         )
 
     def _note_conversation(self, call: Call) -> None:
@@ -213,7 +213,7 @@ class MaliciousAdministrator(MaliciousVisitor):
         elif isinstance(call.outcome, LoggedIn) or (
             isinstance(call.outcome, SettingsShown) and call.outcome.settings.get(ADMINISTRATOR) is False
         ):
-            appointment = SetSetting("", ADMINISTRATOR, "", SNOOP, value=True)
+            appointment = SetSetting(user="", what=ADMINISTRATOR, which=SNOOP, value=True)
             self.administer(self.rng.choice(self._cluster.servers), appointment)
 
 

@@ -57,7 +57,7 @@ class LaterClient(SimulatedClient):
         return self.rng.choice(
             (
                 ReschedulePost(user, number, f"{call.request.message} @{user}"),
-                ReschedulePost(user, number, "", at, None, "UTC"),
+                ReschedulePost(user, number, at=at, is_weekly=None, time_zone="UTC"),
                 SendScheduled(user, number),
                 UnschedulePost(user, number),
             )
@@ -70,7 +70,7 @@ class LaterClient(SimulatedClient):
         streams = (StreamKind.CHANNEL, AGENDA), (StreamKind.INBOX, user)
         requests: Sequence[Write | Query] = (
             CreateChannel(user, AGENDA),
-            SetSetting(user, ARCHIVED, AGENDA, "", rng.choice((True, None, None, None))),
+            SetSetting(user, ARCHIVED, AGENDA, value=rng.choice((True, None, None, None))),
             SetSetting(user, MUTED, AGENDA, rng.choice(AUTHORS), 0.2),
             *(History(self._level(), PageQuery(*stream, None, None, None, 20)) for stream in streams),
             CreatePoll(user, AGENDA, "Quando?", ("hoje", "nunca")),

@@ -99,10 +99,10 @@ def check_recovery(cluster: BoardCluster) -> None:
 def _lift_restrictions(cluster: BoardCluster) -> bool:
     """Open the board to the probe and the readers. Return False if a request found no leader."""
     changes = [
-        *[SetProvider("")] * cluster.options.has_sso,
-        *[SetSetting("", CONTACT_RULE, "", "", None)] * cluster.options.has_spaces,
-        SetSetting("", POLICY, "", "", None),
-        *(SetSetting("", PRIVATE, name, "", None) for name in CHANNELS),
+        *[SetProvider(user="")] * cluster.options.has_sso,
+        *[SetSetting(user="", what=CONTACT_RULE, value=None)] * cluster.options.has_spaces,
+        SetSetting(user="", what=POLICY, value=None),
+        *(SetSetting(user="", what=PRIVATE, channel=name, value=None) for name in CHANNELS),
     ]
     opened = [cluster.auditor.administer(cluster.servers[0], change) for change in changes]
     cluster.wait_until(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")

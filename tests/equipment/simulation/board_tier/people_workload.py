@@ -63,13 +63,13 @@ def community_administration(
             SetSetting(
                 user,
                 CHANNEL_POLICY,
-                "",
-                "",
-                rng.choice((NO_ANNOUNCEMENT_CHANNELS, NO_PUBLIC_CHANNELS, None, None)),
+                value=rng.choice((NO_ANNOUNCEMENT_CHANNELS, NO_PUBLIC_CHANNELS, None, None)),
             ),
             RevokeLink(user, token_id(_key(rng, kind))),
-            SetSetting(user, BANNED, "", rng.choice(accounts), rng.choice((True, None, None, None))),
-            SetSetting(user, ADMINISTRATOR, "", rng.choice((*accounts, others[0])), rng.choice((True, None))),
+            SetSetting(user, BANNED, which=rng.choice(accounts), value=rng.choice((True, None, None, None))),
+            SetSetting(
+                user, ADMINISTRATOR, which=rng.choice((*accounts, others[0])), value=rng.choice((True, None))
+            ),
         )
     )
 
@@ -87,30 +87,30 @@ def community_request(
                 account,
                 _key(rng, LinkKind.SETUP),
                 password,
-                "",
-                "Turma",
-                OPEN,
-                channel,
+                device="",
+                board_name="Turma",
+                policy=OPEN,
+                channel=channel,
                 announcements=rng.random() < 0.2,
                 revokes_webhooks=rng.random() < 0.5,
             ),
-            ResetPassword(account, _key(rng, LinkKind.RESET), password, ""),
-            SetSetting(user, DISPLAY_NAME, "", "", rng.choice(("Profe", "profe", None))),
-            SetSetting(user, NOTIFY, "", channel, rng.choice((NOTIFY_NONE, None))),
-            SetSetting(account, BLOCKED, "", user, rng.choice((True, True, None))),
+            ResetPassword(account, _key(rng, LinkKind.RESET), password, device=""),
+            SetSetting(user, DISPLAY_NAME, value=rng.choice(("Profe", "profe", None))),
+            SetSetting(user, NOTIFY, which=channel, value=rng.choice((NOTIFY_NONE, None))),
+            SetSetting(account, BLOCKED, which=user, value=rng.choice((True, True, None))),
             rng.choice(
                 (
-                    SetSetting(user, MUTED_CONVERSATION, "", account, rng.choice((True, None))),
-                    SetSetting(user, QUIET_HOURS, "", "", rng.choice(("22:00-07:00 UTC", None))),
-                    SetSetting(user, PAUSE, "", "", rng.choice((3600, None))),
+                    SetSetting(user, MUTED_CONVERSATION, which=account, value=rng.choice((True, None))),
+                    SetSetting(user, QUIET_HOURS, value=rng.choice(("22:00-07:00 UTC", None))),
+                    SetSetting(user, PAUSE, value=rng.choice((3600, None))),
                 )
             ),
-            SetSetting(account, ANNOUNCEMENTS, channel, "", rng.choice((True, None, None))),
+            SetSetting(account, ANNOUNCEMENTS, channel, value=rng.choice((True, None, None))),
             CreateChannel(user, channel, False, rng.random() < 0.3, rng.random() < 0.5),
             PinPost(user, channel, seq, rng.random() < 0.3),
             ShowAbout(level),
             ListPeople(level),
-            CountReplies(ReadLevel.LINEARIZABLE, "", channel),
-            ShowThread(ReadLevel.LINEARIZABLE, "", channel, 1),
+            CountReplies(ReadLevel.LINEARIZABLE, user="", channel=channel),
+            ShowThread(ReadLevel.LINEARIZABLE, user="", channel=channel, seq=1),
         )
     )

@@ -30,7 +30,7 @@ def report_request(
             case AskAnonymously(_, channel), Posted(seq=seq):
                 filings += [ReportPost(user, channel, seq)] * 10
             case Send(_, receiver), Posted(seq=seq):
-                filings.append(ReportPost(receiver, "", seq, "ofensa"))
+                filings.append(ReportPost(receiver, channel="", seq=seq, reason="ofensa"))
             case ListReports(_, reviewer), ReportList(reports) if reports:
                 report, actor = rng.choice(reports), rng.choice((reviewer, reviewer, user))
                 reviews += [CloseReport(actor, report.id, deletes) for deletes in (False, True)]

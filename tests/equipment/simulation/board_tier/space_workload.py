@@ -69,7 +69,7 @@ class SpaceClient(SimulatedClient):
             self.ask(PasswordLogin(name, f"senha de {name}", invite=key), None, self._schedule_request)
             return
         if rng.random() < 0.02:
-            permission = SetSetting("", MAY_INVITE, "", TEACHER, rng.choice((True, None)))
+            permission = SetSetting(user="", what=MAY_INVITE, which=TEACHER, value=rng.choice((True, None)))
             self.administer(rng.choice(self._cluster.servers), permission)
         if rng.random() < 0.03:
             self._change_contact_rule()
@@ -81,8 +81,8 @@ class SpaceClient(SimulatedClient):
         rule = self.rng.choice((CONTACT_CLASSMATES, CONTACT_TEACHERS, *[None] * 4))
         server = self.rng.choice(self._cluster.servers)
         changes = [
-            SetSetting("", CONTACT_RULE, "", "", rule),
-            SetSetting("", POLICY, "", "", rule and ACCOUNTS),
+            SetSetting(user="", what=CONTACT_RULE, value=rule),
+            SetSetting(user="", what=POLICY, value=rule and ACCOUNTS),
         ]
         for change in reversed(changes) if rule else changes:  # A restriction excludes the open policy.
             self.administer(server, change)
@@ -107,12 +107,12 @@ class SpaceClient(SimulatedClient):
                 rng.choice((MoveToTrash(user, space, whole_space=True), RestoreFromTrash(user, channel))),
                 *(SetSetting(user, ROLE, place, one, role) for place in (space, channel)),
                 SetSetting(user, MUTED, channel, one, rng.choice((0.5, None))),
-                *[SetSetting(user, SPACE, channel, "", rng.choice((*SPACES, space, channel, None)))] * 2,
-                SetSetting(user, TITLE, channel, "", rng.choice("abcd")),
+                *[SetSetting(user, SPACE, channel, value=rng.choice((*SPACES, space, channel, None)))] * 2,
+                SetSetting(user, TITLE, channel, value=rng.choice("abcd")),
                 rng.choice(
                     (
-                        SetSetting(user, ARCHIVED, space, "", archived, whole_space=True),
-                        SetSetting(user, ARCHIVED, channel, "", archived),
+                        SetSetting(user, ARCHIVED, space, value=archived, whole_space=True),
+                        SetSetting(user, ARCHIVED, channel, value=archived),
                     )
                 ),
                 SetSetting(user, *rng.choice(((PRIVATE, channel, "", None), (REMOVED, channel, "", True)))),

@@ -71,16 +71,18 @@ class SsoClient(SimulatedClient):
 
     def _administration(self, user: str, key: str) -> Write:
         rng = self.rng
-        provider = SetProvider("", "https://login.invalid", "board", "Escola", join_rule="hd=a")
+        provider = SetProvider(
+            user="", issuer="https://login.invalid", client_id="board", label="Escola", join_rule="hd=a"
+        )
         return rng.choice(
             (
                 *[provider] * 3,
                 attrs.evolve(provider, name_claim="sub", is_required=rng.random() < 0.5),
                 attrs.evolve(provider, issuer=rng.choice(("", "https://other.invalid"))),
-                SetSetting("", POLICY, "", "", rng.choice((ACCOUNTS, None))),
-                *[SetSetting("", BANNED, "", user, rng.choice((True, None, None)))] * 2,
-                *[CreateLink("", LinkKind.RESET, key, user)] * 2,
-                ReleaseIdentity("", user),
+                SetSetting(user="", what=POLICY, value=rng.choice((ACCOUNTS, None))),
+                *[SetSetting(user="", what=BANNED, which=user, value=rng.choice((True, None, None)))] * 2,
+                *[CreateLink(user="", kind=LinkKind.RESET, key=key, which=user)] * 2,
+                ReleaseIdentity(user="", which=user),
             )
         )
 
@@ -101,6 +103,6 @@ class SsoClient(SimulatedClient):
             self.ask(Login(user), None, done, user, key)
 
         log_out = partial(
-            self.ask, SetSetting(user, TOKEN, "", token_id(token), None), None, replay, user, token
+            self.ask, SetSetting(user, TOKEN, which=token_id(token), value=None), None, replay, user, token
         )
         self.ask(IssueTerminalToken(user, key), None, log_out, user, token)
