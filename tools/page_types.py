@@ -20,7 +20,7 @@ from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
 from bulletin.core.wire.fields import Field, ObjectList, Schema, to_fields
 from bulletin.core.wire.publications import Published
 from bulletin.roles.web.json_schemas import wire_fields, wire_type
-from tools import page_constants
+from tools import event_types, page_constants
 
 PATH = Path(__file__).parents[1] / "bulletin/roles/web/page/api/operations.d.ts"
 COMMAND = "python -m tools.generate types"
@@ -203,7 +203,7 @@ def render() -> str:
 
 def render_files() -> dict[Path, str]:
     """Return the text of each generated file of the web UI."""
-    return {PATH: render(), **page_constants.render_files()}
+    return {PATH: render(), event_types.PATH: event_types.render(COMMAND), **page_constants.render_files()}
 
 
 if __name__ == "__main__":

@@ -8,6 +8,6 @@
     users                      fake_browser, fake_terminal, command_test_case, command_process
     other services             fake_etcd, fake_s3, push_service
     disks                      simulated_disk/, unsynced_files
-    examples and checks        *_cases, causality, busy_week, preferences
+    examples and checks        *_cases, causality, busy_week, preferences, declared_replies
     what this machine has      optional
 """

@@ -26,6 +26,7 @@ from bulletin.core.server.server import ServerCore as Core
 from bulletin.core.store.errors import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from tests.equipment.simulation.store import SimulatedDisk, SimulatedStore
+from tests.support.declared_replies import check_reply
 
 TICK = 0.05
 """The interval between ticks of the broker and the reference, in seconds."""
@@ -426,6 +427,7 @@ class MemoryCluster:
         call = self._clients.pop(envelope[0])
         call.reply = msgpack.unpackb(body)
         call.answered_at = self.time
+        check_reply(call.reply.get("data") or call.reply.get("dados") or {})
 
     def _reference_turn(self) -> None:
         for route, frame in self.reference.ready(self.now).replies:

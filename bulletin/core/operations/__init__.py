@@ -10,7 +10,7 @@ is answered in :mod:`bulletin.core.server.reading`. ::
     texts               the line breaks in clients' texts
     budgets, english    the operations' cost limits; their English names
     basics              logins, lists, posts, history and search
-    feed                the operation ``changes``, and its events
+    feed, events        the operation ``changes``; its events
 
 The other subjects::
 
@@ -20,7 +20,8 @@ The other subjects::
     threads, polls, anonymous       threads; polls; anonymous questions
     later, later_replies            saved posts, reminders and scheduled posts; their results
     files, receipts, home           attachments; read receipts; a user's questions and announcements
-    settings, trash, reports        settings; the trash; reports of posts
+    settings, settings_replies      settings; what their reply computes
+    trash, reports                  the trash; reports of posts
     directory, contact, teachers    finding people; who may write privately; the list of teachers
     read_positions                  saving many read positions at once
     consequences                    what a change of a channel's privacy or retention would do

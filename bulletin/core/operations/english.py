@@ -5,11 +5,13 @@ is translated only under an English name that older versions did not send.
 """
 
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Any, Final, get_args
 
 from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.board.settings import ENGLISH_NAMES, RULES
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, SUBJECT_BY_WIRE_NAME
+from bulletin.core.operations.events import Event
+from bulletin.core.operations.settings_replies import AccountSettings, ChannelSettings, OwnLogin, english_keys
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, READ_LEVEL, ReadLevel
 from bulletin.core.wire.fields import ADDED_NAMES
 from bulletin.core.wire.refusals import REFUSAL_NAMES
@@ -20,24 +22,16 @@ WIRE_NAMES: Final = "wire"
 
 READ_LEVEL.english = ADDED_NAMES[READ_LEVEL.name] = "consistency"
 
-FIELDS: Final = ADDED_NAMES | REFUSAL_NAMES | {"politica": "access", "importado_ate": "imported_up_to"}
+_EVENT_KEYS: Final = {key: name for each in get_args(Event) for key, name in english_keys(each).items()}
+
+FIELDS: Final = ADDED_NAMES | REFUSAL_NAMES | _EVENT_KEYS | {"politica": "access"}
 """The fields that have no English alias on the wire. ``politica`` has one, but with Portuguese values."""
 
-SETTINGS: Final = ENGLISH_NAMES | {
-    "autores_bloqueados": "blocked_authors", "canais": "restricted_channels", "denuncias": "open_reports",
-    "depois": "has_later", "em_sossego": "is_quiet", "fios_moderados": "moderated_threads",
-    "fixados": "pins", "ganchos_bloqueados": "blocked_webhooks", "grupos": "groups",
-    "grupos_recebido": "groups_received", "importados": "imported",
-    "minhas_anonimas": "own_anonymous_posts", "modera": "moderates", "novos": "new_channels",
-    "pode_fixar": "may_pin", "pode_ganchos": "may_manage_webhooks", "pode_publicar": "may_post",
-    "pode_todos": "may_mention_all", "privados": "private_channels", "provas": "kept_reports",
-    "sem_dono": "ownerless", "total_membros": "member_count", "total_visitantes": "guest_count",
-    "visitantes": "guests",
-}  # fmt: skip
+SETTINGS: Final = ENGLISH_NAMES | english_keys(ChannelSettings) | english_keys(AccountSettings)
 """The settings, the audit log's actions, and the keys that the reply of ``settings`` computes."""
 
 _REQUEST_FIELDS: Final = [field for each in OPERATIONS_BY_NAME.values() for _, field in each.fields]
-_TOKEN_FIELDS: Final = {"aparelho": "device", "desde": "issued", "ate": "expires", "este": "current"}
+_TOKEN_FIELDS: Final = english_keys(OwnLogin)
 _NESTED: Final = frozenset({"recibo", "enquete", "post", "quoted", "question"})
 """The fields whose value is an object. Any other map has users' names or texts as keys."""
 

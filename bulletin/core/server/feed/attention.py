@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from itertools import filterfalse
-from typing import Any, Final
+from typing import Final
 
 from bulletin.core.board.attention import ANYBODY, NOTIFIES, UNFOLLOWED
 from bulletin.core.board.handlers.threads import thread_followers
@@ -23,6 +23,7 @@ from bulletin.core.notifications.recipients import (
     quiet_users,
     singled_out,
 )
+from bulletin.core.operations.events import AttentionEvent
 from bulletin.core.server.feed.audience import Audience, Listeners
 
 _NOBODY: Final[frozenset[str]] = frozenset()
@@ -58,7 +59,7 @@ class FeedAttention:
         for (channel, root), thread in threads.items():
             self._add_thread(channel, root, thread, levels_in(channel))
 
-    def events(self) -> Iterator[tuple[Audience, dict[str, Any]]]:
+    def events(self) -> Iterator[tuple[Audience, AttentionEvent]]:
         """Yield the overrides. For each post, the last one that a listener gets counts."""
         for (users, flags), clocks in (*self._overrides.items(), *self._personal.items()):
             yield (

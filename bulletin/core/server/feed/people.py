@@ -12,6 +12,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ADMINISTRATOR, ERASED, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.operations.directory import Profile
+from bulletin.core.operations.events import Event
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import Change, Kind
 from bulletin.core.server.reading.people_queries import describe_person
@@ -92,14 +93,14 @@ def people_events(
     time: float,
     *,
     is_cached: bool,
-) -> Iterator[tuple[Audience, dict[str, Any]]]:
+) -> Iterator[tuple[Audience, Event]]:
     """Yield the events for new, changed and erased people, each with its audience."""
 
-    def described(names: list[str]) -> dict[str, Any]:
+    def described(names: list[str]) -> Event:
         people = [_describe(board, name, time, is_compact=is_cached) for name in names]
         return {"event": "people", "people": people}
 
-    def named(names: list[str]) -> dict[str, Any]:
+    def named(names: list[str]) -> Event:
         return {"event": "strangers", "people": [{"name": name} for name in names]}
 
     joined, changed, appointed = (
@@ -130,14 +131,12 @@ def people_events(
         yield None, {"event": "erased", "fingerprints": sorted(map(fingerprint, erased))}
 
 
-def with_profiles(
-    board: StateMachine, event: dict[str, Any], time: float, described: dict[str, Any]
-) -> dict[str, Any]:
+def with_profiles(board: StateMachine, event: Event, time: float, described: dict[str, Any]) -> Event:
     """Add the people whom a post names to its event, so that its readers don't all look them up at once.
 
     :param described: caches the profiles across the events of one reply.
     """
-    if "post" not in event or _count_people(board) <= SMALL_BOARD_PEOPLE:
+    if event["event"] not in ("post", "edit") or _count_people(board) <= SMALL_BOARD_PEOPLE:
         return event
     post = event["post"]
     named = post.get("user"), event.get("quoted", {}).get("user"), *post.get("mencoes", ())
@@ -148,7 +147,8 @@ def with_profiles(
         for name in dict.fromkeys(named[:POST_PROFILES_MAX])
         if name and board.names.is_listed(name)
     ]
-    return event | {"people": people}
+    event["people"] = people
+    return event
 
 
 def _is_party(board: StateMachine, post: dict[str, Any], user: str) -> bool:

@@ -42,6 +42,14 @@ from bulletin.core.codec import pack
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
 from bulletin.core.operations.basics import History
+from bulletin.core.operations.events import (
+    ChannelEvent,
+    Event,
+    PostEvent,
+    ReactionsEvent,
+    ReadEvent,
+    ThreadEvent,
+)
 from bulletin.core.operations.feed import NAME_PREFIX, Changes, Delivery, ListChanges
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.operations.threads import ThreadList, ThreadSummary
@@ -73,8 +81,6 @@ OWN_POSTS_MAX: Final = 100
 
 _POSITION_BYTES: Final = 4
 """Counted for each listener of a delivery, which also bounds the number of values in a reply."""
-
-Event = dict[str, Any]
 
 
 async def list_changes(
@@ -288,14 +294,15 @@ class _ChangedPosts:
             and not settings.posts.is_resolved(channel, post.thread)
         )
 
-    def follow_up_fields(self, post: Post) -> Event:
-        """Return the fields that a post's event gains if it is a follow-up, or might be one."""
+    def describe_follow_up(self, post: Post, event: PostEvent) -> None:
+        """Add to the event of a post that is a follow-up, or might be one."""
         if post.clock not in self._follow_ups:
-            return {}
+            return
         question, summary = self._follow_ups[post.clock], self.summaries.get((post.stream, post.thread))
         if question is None or summary is None or summary.last < post.seq:  # The index can lag.
-            return {"outdated": True}
-        return {"question": to_flat_fields(question), "summary": to_fields(summary, aliases=True)}
+            event["outdated"] = True
+        else:
+            event["question"], event["summary"] = to_flat_fields(question), to_fields(summary, aliases=True)
 
     async def _read_summaries(self) -> None:
         """Read the summaries that a list of threads can't derive from the changed posts, so that no page has to."""
@@ -398,16 +405,16 @@ def _events(
     for kind, user, _, conversation in changes:
         if kind is Kind.READ and user in listeners and not board.settings.users.is_erased(conversation):
             generation, seq = stored_position(board.settings, user, conversation) or (0, 0)
-            event = {"event": "read", "conversation": conversation, "seq": seq}
-            yield listeners.of_users([user]), event | ({"generation": generation} if generation else {})
+            read: ReadEvent = {"event": "read", "conversation": conversation, "seq": seq}
+            yield listeners.of_users([user]), read | {"generation": generation} if generation else read
 
 
 def _post_events(
     board: StateMachine, posts: _ChangedPosts, listeners: Listeners, attention: dict[int, int]
 ) -> Iterator[tuple[Audience, Event]]:
-    for name, found in (("post", posts.new), ("edit", posts.edited)):
+    for is_new, found in ((True, posts.new), (False, posts.edited)):
         for post in found:
-            event: Event = {"event": name, "post": to_flat_fields(post)}
+            event: PostEvent = {"event": "post" if is_new else "edit", "post": to_flat_fields(post)}
             if post.clock in attention:
                 event["attention"] = attention[post.clock]
             # A private channel may have been deleted after the read, and its name given to a public one.
@@ -419,8 +426,8 @@ def _post_events(
                     event["quoted"] = to_flat_fields(quoted)
                 if summary := posts.summaries.get((post.stream, _root_to_summarize(post))):
                     event["summary"] = to_fields(summary, aliases=True)
-                if post.thread > gone and name == "post":
-                    event |= posts.follow_up_fields(post)
+                if post.thread > gone and is_new:
+                    posts.describe_follow_up(post, event)
                 yield listeners.of_channel(post.stream), event
     for channel in filter(board.has_channel, posts.stale_channels):
         yield (
@@ -441,17 +448,19 @@ def _reaction_events(
     board: StateMachine, changes: list[Change], listeners: Listeners, *, with_counts: bool
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield an event for each post, with only the reactions that were added or removed."""
-    events: dict[tuple[str, int], Event] = {}
+    events: dict[tuple[str, int], ReactionsEvent] = {}
     for _, channel, seq, which in changes:
         if board.settings.get(LEFTOVERS, "", post_key(channel, seq)):
             continue  # The post is deleted.
         if board.has_channel(channel) and seq > board.settings.posts.purged_seq(channel):
-            empty = {"event": "reactions", "channel": channel, "seq": seq, "added": {}, "removed": {}}
             exists = board.settings.get(REACTION, post_key(channel, seq), which) is not None
             emoji, user = which.split(" ", 1)
-            event = events.setdefault((channel, seq), empty)
+            event = events.setdefault(
+                (channel, seq),
+                {"event": "reactions", "channel": channel, "seq": seq, "added": {}, "removed": {}},
+            )
             if not board.settings.users.is_erased(user):
-                event["added" if exists else "removed"].setdefault(emoji, []).append(user)
+                (event["added"] if exists else event["removed"]).setdefault(emoji, []).append(user)
     # Consecutive events with one audience share its list.
     for (channel, seq), event in sorted(events.items(), key=lambda item: item[0][0]):
         if with_counts:
@@ -471,14 +480,15 @@ def _vote_events(
         key = post_key(channel, seq)
         if stored := board.settings.get(POLL, key):
             votes = board.settings.get_all(VOTE, key)
-            result = {"counts": list(count_votes(stored, votes)), "voters": len(votes)}
+            counts = list(count_votes(stored, votes))
             changed = {
                 user: votes.get(user, []) for user in users if not board.settings.users.is_erased(user)
             }
             yield (
                 listeners.of_channel(channel),
-                {"event": "votes", "channel": channel, "seq": seq, **result, "votes": changed},
-            )
+                {"event": "votes", "channel": channel, "seq": seq, "counts": counts,
+                    "voters": len(votes), "votes": changed},
+            )  # fmt: skip
 
 
 def _thread_events(
@@ -491,18 +501,14 @@ def _thread_events(
                 thread_value(board.settings, setting, user, key)
                 for setting in (FOLLOWING, THREAD_READ, MARKED_UNREAD)
             )
-            yield (
-                listeners.of_users([user]),
-                {
-                    "event": "thread",
-                    "channel": channel,
-                    "seq": root,
-                    "following": following,
-                    "read": read,
-                    **({"marked": True} if marked else {}),
-                    **({"marked_reply": marked} if marked and marked != root else {}),
-                },
-            )
+            event: ThreadEvent = {
+                "event": "thread", "channel": channel, "seq": root, "following": following, "read": read
+            }  # fmt: skip
+            if marked:
+                event["marked"] = True
+            if marked and marked != root:
+                event["marked_reply"] = marked
+            yield listeners.of_users([user]), event
 
 
 def _is_private_channel(board: StateMachine, name: str) -> bool:
@@ -526,7 +532,7 @@ def _deletion_events(
     member of a group conversation does.
     """
     if not board.settings.groups.is_group(channel):
-        event = {"event": "channel", "channel": channel, "deleted": True}
+        event: ChannelEvent = {"event": "channel", "channel": channel, "deleted": True}
         yield aware, event
         yield (
             listeners.without(listeners.of_users(board.settings.roles.stored_roles_in(channel)), aware),
@@ -538,14 +544,15 @@ def _channel_events(
     board: StateMachine, channel: str, listeners: Listeners, *, is_brief: bool
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield a channel's settings for its readers."""
-    heads: Event = {"seq": board.last_seq(channel), "apagado_ate": board.settings.posts.purged_seq(channel)}
+    event: ChannelEvent = {"event": "channel", "channel": channel, "seq": board.last_seq(channel)}
+    event["apagado_ate"] = board.settings.posts.purged_seq(channel)
     if deleted := board.settings.posts.bulk_deleted(channel):
-        heads["em_massa"] = [seq for pair in deleted for seq in pair]
+        event["em_massa"] = [seq for pair in deleted for seq in pair]
     if imported := last_imported_seq(board.settings, channel):
-        heads["importado_ate"] = imported
+        event["importado_ate"] = imported
     shared = shared_channel_settings(board, channel, is_brief=is_brief)
     for audience, mutes in _mutes_by_audience(board, channel, listeners):
-        yield audience, {"event": "channel", "channel": channel, **heads, "settings": shared | {MUTED: mutes}}
+        yield audience, event | {"settings": shared | {MUTED: mutes}}
 
 
 def _mutes_by_audience(
@@ -568,7 +575,7 @@ def _group(events: Iterable[tuple[Audience, Event]]) -> tuple[Delivery, ...] | N
     """Join consecutive events that have the same audience, and drop those that have none. Return None if they don't fit."""
     deliveries, size = [], 0
     for audience, group in groupby((one for one in events if one[0] != ()), key=itemgetter(0)):
-        deliveries.append(Delivery(tuple(event for _, event in group), audience))
+        deliveries.append(Delivery(tuple(map(itemgetter(1), group)), audience))
         size += len(pack(deliveries[-1].events)) + _POSITION_BYTES * len(audience or ())
         if size > REPLY_BYTES_MAX:
             return None

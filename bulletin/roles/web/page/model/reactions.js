@@ -9,7 +9,7 @@ export const reactionCount = (post, emoji) => post.contagens_reacoes?.[emoji] ??
 /**
  * Returns a post with an event's reactions added and removed. A post that the event doesn't concern is returned as it is.
  * @param {Post} post
- * @param {ReactionsEvent} event
+ * @param {ReactionsChange} event
  * @returns {Post}
  */
 export function withReactions(post, { channel, dst, seq, added, removed, counts }) {

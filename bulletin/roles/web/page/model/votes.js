@@ -7,7 +7,7 @@ export const choicesOf = ({ votos }, user) => (Object.hasOwn(votos, user) ? voto
 /**
  * Returns a post with an event's votes. A post that the event doesn't concern is returned as it is.
  * @param {Post} post
- * @param {VotesEvent} event
+ * @param {VotesChange} event
  * @returns {Post}
  */
 export function withVotes(post, { channel, seq, counts, voters, votes }) {

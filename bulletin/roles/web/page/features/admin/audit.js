@@ -7,18 +7,7 @@ import { hasClasses, hasTeachers } from '../../model/names/teachers.js';
 import { say } from './audit-sentences.js';
 import { time } from './times.js';
 
-/**
- * @typedef {object} Entry
- * @property {number} timestamp
- * @property {string} user Empty for a command on a server's machine.
- * @property {string} ajuste The setting that was changed, or the action.
- * @property {string} canal
- * @property {string} [space_title] Set if the entry is about the whole space, whose first channel is `canal`.
- * @property {string} [channel_title] Set if it is about one channel of a space, whose title is `in_space`.
- * @property {string} [in_space]
- * @property {string} qual
- * @property {string | number | boolean | null} valor
- */
+/** @typedef {LoggedAction} Entry */
 
 /**
  * @param {Entry} entry
