@@ -12,15 +12,13 @@ from bulletin.core.board.settings import ENGLISH_NAMES, RULES
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, SUBJECT_BY_WIRE_NAME
 from bulletin.core.operations.events import Event
 from bulletin.core.operations.settings_replies import AccountSettings, ChannelSettings, OwnLogin, english_keys
-from bulletin.core.operations.table import OPERATIONS_BY_NAME, READ_LEVEL, ReadLevel
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.core.wire.fields import ADDED_NAMES
 from bulletin.core.wire.refusals import REFUSAL_NAMES
 
 NAMES_HEADER: Final = "Bulletin-Names"
 WIRE_NAMES: Final = "wire"
 """The value of that HTTP header with which our own clients decline the English names."""
-
-READ_LEVEL.english = ADDED_NAMES[READ_LEVEL.name] = "consistency"
 
 _EVENT_KEYS: Final = {key: name for each in get_args(Event) for key, name in english_keys(each).items()}
 

@@ -52,7 +52,7 @@ class ReadLevel(StrEnum):
     LOCAL = "local"
 
 
-READ_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
+READ_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE, english="consistency")
 
 OPERATOR: Final = ""
 """The ``user`` of a request over a control socket. The operator has no name, and an administrator's rights."""
@@ -209,7 +209,6 @@ class Operation:
         are valid in both envelope formats.
     :param read: builds the request from its fields.
     :param safe: whether the operation may be requested with HTTP GET.
-    :param numbers: the names of the fields that hold numbers.
     :param first_level: the lowest level of a board that offers the operation (:mod:`bulletin.core.levels`).
     :param request: the class whose annotations and docstring describe the operation.
     :param summary: replaces that docstring, where operations share a class.
@@ -221,7 +220,6 @@ class Operation:
     result: type[Reply]
     read: Callable[[Fields], Write | Query]
     safe: bool
-    numbers: frozenset[str]
     first_level: int
     request: type
     fields: Schema
@@ -289,7 +287,6 @@ def operation[Request: Write | Query](
             result,
             read or partial(from_fields, cls),
             issubclass(cls, Query) if safe is None else safe,
-            frozenset(name for field in fields.values() if field.number for name in field.names),
             first_level,
             described_by or cls,
             tuple(fields.items()),
