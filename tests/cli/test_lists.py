@@ -154,7 +154,9 @@ class TableTests(SynchronousTestCase):
             self.assertEqual(
                 [chosen(text, is_team=True), chosen(text, adding=False)], [expected, ["ana", "bia"]], roles
             )
-        self.assertEqual(chosen("space,user,role\n7A,ana,\n7A,bia,Mãe", is_team=True), [])
+        self.assertEqual(chosen("space,user,role\n7A,ana,\n7A,bia,Madrinha", is_team=True), [])
+        self.assertEqual(chosen("space,user,role\n7A,ana,\n7A,bia,Mãe", is_team=True), ["ana"])
+        self.assertEqual(chosen("user,role\nana,Vendas\nbia,Responsável de TI", is_team=True), ["ana", "bia"])
         self.assertEqual(chosen("user,role\nana,Engineer\nbia,Owner"), ["bia"])
 
     def test_class_list_and_sync_agree_about_several_role_columns(self):
@@ -215,13 +217,15 @@ class GroupTests(SynchronousTestCase):
     def test_known_words_decide_which_groups_are_chosen_at_first(self):
         for heading, cells, expected in (
             ("Perfil", "Aluno/ALUNO/Responsável/Professor", "+Aluno:2 -Responsável:1 +Professor:1"),
-            ("Tipo", "Aluna/Mãe/", "+Aluna:1 ?Mãe:1 ?:1"),
+            ("Tipo", "Aluna/Madrinha/", "+Aluna:1 ?Madrinha:1 ?:1"),
+            ("Tipo", "Aluna/Mãe/", "+Aluna:1 -Mãe:1 ?:1"),
             ("Perfil", "Alunos/Responsável", "?Alunos:1 -Responsável:1"),
             ("Vínculo", "Titular/Titular/Dependente", "?Titular:2 ?Dependente:1"),
             ("Role", "Students/Students/Teacher/Guardian", "?Students:2 +Teacher:1 -Guardian:1"),
             ("Role", "Students/Parents/Parents/Teacher", "?Parents:2 ?Students:1 +Teacher:1"),
             ("Role", "Teacher/Teacher/Secretary", "+Teacher:2 ?Secretary:1"),
-            ("Role", "Student/Mother/Mother", "?Mother:2 +Student:1"),
+            ("Role", "Student/Tutor/Tutor", "?Tutor:2 +Student:1"),
+            ("Role", "Student/Mother/Mother", "-Mother:2 +Student:1"),
             ("Role", "Mère/Mère", "?Mère:2"),
             ("Status", "active/abgemeldet/", "+active:1 ?abgemeldet:1 +:1"),
             ("Status", "/angemeldet", "?:1 ?angemeldet:1"),

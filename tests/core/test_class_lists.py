@@ -361,7 +361,7 @@ PUPILS = {
 }  # fmt: skip
 
 
-class SpanishTests(SynchronousTestCase):
+class TypedListCase(SynchronousTestCase):
     def added(self, text):
         read = read_class_list(text, NameIndex.of(PUPILS), adding=True, today="2027-01-05")
         self.assertEqual(
@@ -369,6 +369,8 @@ class SpanishTests(SynchronousTestCase):
         )
         return [user for each in read.entries for user in each.users]
 
+
+class SpanishTests(TypedListCase):
     def test_name_in_any_of_the_usual_columns(self):
         for text in (
             "Primer apellido;Segundo apellido;Nombre\nLuna;Ortega;Ana María",
@@ -423,3 +425,54 @@ class SpanishTests(SynchronousTestCase):
 
     def test_state_beside_a_status_is_none(self):
         self.assertEqual(self.added("Alumno;Estado;Estatus\nJuan Pérez;Baja California;Activo"), ["juan"])
+
+
+class EverydayWordsTests(TypedListCase):
+    """English and Portuguese lists that a teacher has typed, rather than exported."""
+
+    def test_name_under_any_usual_heading(self):
+        for text in (
+            "Pupil;Form\nJuan Pérez;7B",
+            "Pupil's name;Mother\nJuan Pérez;Rosa Ortega Gil",
+            "Forename;Surname;Parent/Carer\nJuan;Pérez;Rosa Ortega Gil",
+            "No.;Name of learner;Father's name\n1;Juan Pérez;Hugo Sanz Mora",
+            "Participant;Class\nJuan Pérez;7B",
+            "Nome do educando;Encarregado de educação\nJuan Pérez;Rosa Ortega Gil",
+            "Participante;Mãe/Pai\nJuan Pérez;Rosa Ortega Gil",
+        ):
+            self.assertEqual(self.added(text), ["juan"], text)
+
+    def test_leavers_and_guardians_are_left_out_without_a_question(self):
+        for heading, stays, others in (
+            ("Status", "Active", "Left/Transferred/Transferred out/Left school/Moved away/Expelled/On leave"),
+            ("Status", "On roll", "Off roll/Leaver/Dropped out/Waiting list/Alumni/Cancelled"),
+            ("Status", "Transferred in", "Former pupil"),
+            ("Notes", "", "Transferred/Left the school"),
+            ("Leaving date", "", "2026-11-30"),
+            ("Date left", "-", "15.11.2026"),
+            ("Role", "Pupil", "Mother/Father/Mum/Stepfather/Grandmother/Carer/Legal guardian/Mother of Ana"),
+            ("Type", "Learner", "Dad/Aunt/Sibling"),
+            ("Relationship", "", "Mother/Uncle"),
+            ("Situação", "Frequente", "Saiu/Desistiu/Mudou de escola/Remanejada/Expulso/Lista de espera/Ex-aluno"),
+            ("Situação", "Novato", "Transferência/Abandonou/Pré-matriculada"),
+            ("Data de saída", "", "2026-11-30"),
+            ("Papel", "Educanda", "Mãe/Pai/Avó/Tia/Madrasta/Responsável legal/Mãe de Ana/Encarregado de educação"),
+            ("Parentesco", "", "Mãe/Irmão"),
+        ):  # fmt: skip
+            for other in others.split("/"):
+                text = f"Name;{heading}\nJuan Pérez;{stays}\nRosa Ortega Gil;{other}"
+                self.assertEqual(self.added(text), ["juan"], text)
+
+    def test_known_subtitle_decides_without_a_question(self):
+        for subtitles, added in (
+            ("Transferred/Parents:/Former pupils/Transferidos/Pais/Responsáveis:", ["juan"]),
+            ("Pupils:/Teachers/Professores:/Alunas", ["juan", "rosa"]),
+        ):
+            for subtitle in subtitles.split("/"):
+                text = f"Juan Pérez\n{subtitle}\nRosa Ortega Gil"
+                self.assertEqual(self.added(text), added, text)
+
+    def test_left_under_an_unknown_heading_is_no_status(self):
+        text = "Name;Hand\nJuan Pérez;Right\nRosa Ortega Gil;Left"
+        read = read_class_list(text, NameIndex.of(PUPILS), adding=True)
+        self.assertEqual([each.text for each in read.left_out if not each.groups], [])

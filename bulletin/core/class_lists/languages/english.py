@@ -14,6 +14,8 @@ from bulletin.core.class_lists.languages.vocabulary import (
 _CLASS: Final = (
     "course|class|section|subject|groups?|cohort|program(me)?|school|campus|department|institution"
 )
+_STUDENT: Final = "(student|pupil|learner)"
+_GUARDIAN: Final = "((step|grand|foster)?(parent|mother|father)|mum|mom|dad|(legal)?guardian|carer|caregiver)"
 _OF_CANVAS: Final = (
     "canvas.*id|rootaccount|(user)?integrationid|(associated|temporaryenrollmentsource)userid|notify"
     "|limitsectionprivileges|createdbysis|baseroletype"
@@ -32,17 +34,20 @@ _OF_MOODLE: Final = (
 
 ENGLISH: Final = Vocabulary(
     Headings(
-        name="(full|first|given|display|student|member)?(name|nickname|student)s?(lastname|surname)?",
+        name=(
+            f"(full|first|given|display|member|{_STUDENT}s?)?(name|forename|nickname|participant|{_STUDENT})s?"
+            f"(lastname|surname|of{_STUDENT})?"
+        ),
         middle_name="middlename.*",
         surname="(surname|(last|family)name).*",
         user="user|username",
         login="(user(name)?|login)s?",
-        email="(member|student|primary)?email(address)?",
-        student_number="(student|employee)(id|number)|(user|id)number",
+        email=f"(member|{_STUDENT}|primary)?email(address)?",
+        student_number=f"({_STUDENT}|employee)(id|number)|(user|id)number",
         space="space",
         role="role",
-        end="enddate",
-        status="(row|user|student|enroll?ment)?status|(workflow|enroll?ment)state",
+        end="(end|leaving|exit|withdrawal)date|date(left|ofleaving)",
+        status=f"(row|user|{_STUDENT}|enroll?ment)?status|(workflow|enroll?ment)state",
         is_active="available(ind)?|availability|enabled(user)?|active",
         is_suspended=r"suspended|enrolstatus\d*",
         operation="operation",
@@ -55,7 +60,7 @@ ENGLISH: Final = Vocabulary(
         ),
         incidental=(
             "(start|begin)date|(grade|year)(level|group)?|term|semester|form|homeroom|age|score"
-            "|(parent|guardian|mother|father|manager|group)s?(name|email|phone)"
+            f"|(manager|group)s?(name|email|phone)|({_GUARDIAN}s?(or)?)+(name|email|phone)?"
             f"|{_OF_CANVAS}|{_OF_ONEROSTER}|{_OF_BLACKBOARD}|{_OF_MOODLE}"
         ),
     ),
@@ -66,21 +71,30 @@ ENGLISH: Final = Vocabulary(
         classes="subject|^(class|course|section)(name|title|code)?$",
     ),
     Statuses(
-        active="active|enabled|enrolled|registered|current|add|regular",
-        pending="pending|invited|waitlisted",
-        left_class="del|deletedlastcompleted|inactive|completed|concluded|disabled|suspended|dropped|unenrolled",
-        left_class_or_school="withdrawn",
+        active="active|enabled|enrolled|registered|current|add|regular|attending|onroll|transferredin|new|returning",
+        pending="pending|invited|waitlisted|(on)?wait(ing)?list|applied|on(medical|sick)?leave",
+        left_class=(
+            "del|deletedlastcompleted|inactive|completed|concluded|disabled|suspended|dropped|unenrolled|expelled"
+            "|(left(the)?|changed)(class|course|group)"
+        ),
+        left_class_or_school=(
+            "withdrawn|withdrew|(has)?left|leaver|transferred(out)?|moved(away)?|droppedout|cancell?ed|offroll"
+            f"|(former|ex){_STUDENT}"
+        ),
         usually_left_school="deleted|tobedeleted|removed",
-        left_school="graduated",
-        everyday="add|current|regular|enabled|disabled|completed|pending|invited",
+        left_school="graduated|alumn(i|us)|deceased|left(the)?school",
+        everyday="add|current|regular|enabled|disabled|completed|pending|invited|new|returning|applied|left|moved|cancell?ed",
         yes="y|yes|true",
         no="n|no|false",
     ),
     Roles(
         owner="owner|(editing)?teacher|instructor|lecturer|faculty",
         moderator="moderator|(teaching|teacher)?assistant|ta|noneditingteacher|grader|aide",
-        member="member|student",
-        outsider="observer|parent|guardian|relative|guest|none|coursebuilder|proctor",
+        member=f"member|{_STUDENT}",
+        outsider=(
+            f"({_GUARDIAN}(or)?)+([12]|of.+)?|relative|aunt|uncle|sibling|brother|sister|family"
+            "|observer|guest|none|coursebuilder|proctor"
+        ),
         job_title="designer|administrator|manager|staff",
         of_any_group="owner|moderator|assistant|member|guest|observer|none",
     ),

@@ -16,8 +16,9 @@ from bulletin.core.class_lists.languages.vocabulary import (
 )
 
 _GENDER: Final = "(o|a|oa)"
-_STUDENT: Final = "(alun[oa]|estudante|discente)"
+_STUDENT: Final = "(alun[oa]|estudante|discente|educand[oa])"
 _OF_STUDENT: Final = f"(d[aeo]a?({_STUDENT}|membro))?a?"
+_GUARDIAN: Final = "((mae|pai)s?|responsave(l|is)(legal|legais)?|encarregad[oa]s?deeducacao)"
 _CLASS: Final = "curso|turmas?|disciplina|componente(curricular)?|grupos?|serie|turno|escola|polo|departamento|instituicao"
 
 PORTUGUESE: Final = Vocabulary(
@@ -34,6 +35,7 @@ PORTUGUESE: Final = Vocabulary(
         ),
         space="espaco",
         role="papel",
+        end="datad[aeo](saida|transferencia|desligamento|cancelamento|termino|fim)",
         status=(
             f"(situacao|status)([dn][aeo]a?)?(matricula|{_STUDENT}a?)?"
             "([dn][aeo])?(turma|disciplina|componente|diario|periodo|curso)?"
@@ -43,7 +45,7 @@ PORTUGUESE: Final = Vocabulary(
         free_text="(nome|titulo).*|ultimoespaco|curso|disciplina|componente(curricular)?|turma|grupo",
         remarks="obs|observac(ao|oes)|comentarios?|motivo",
         descriptive=(
-            "numero|codigo|cpf|rg|nome(social|civil|deexibicao)|(nomed[ao])?(mae|pai|responsave(l|is))"
+            f"numero|codigo|cpf|rg|nome(social|civil|deexibicao)|(nomed[ao])?({_GUARDIAN}(ou)?)+"
             "|(datade)?nascimento|sexo|genero|endereco|bairro|cidade|uf|cep|telefone|celular"
             f"|email(academico|institucional|pessoal)|ultimoespaco|((nome|codigo)(d[ao])?)?({_CLASS})"
         ),
@@ -70,33 +72,42 @@ PORTUGUESE: Final = Vocabulary(
             f"cursando|emcurso|regular|dependencia|matr|(ativ|matriculad|inscrit|formand|graduand|vinculad){_GENDER}"
             "|ativo(formando|graduando|dependencia)|vinculoinstitucional|(estagiario)?concludente"
             "|aguardando(colacaodegrau|enade|seminario)"
+            f"|frequente|frequentando|repetente|(novat|veteran|rematriculad){_GENDER}"
         ),
         pending=(
-            "emespera|pendente(decadastro)?|intercambio|emhomologacao"
-            f"|(afastad|(nao)?cadastrad|naoconcluid|defendid){_GENDER}"
+            "emespera|listadeespera|pendente(decadastro)?|intercambio|emhomologacao|(em|de)licenca"
+            f"|(afastad|(nao)?cadastrad|naoconcluid|defendid|prematriculad){_GENDER}"
         ),
         left_class=(
             f"cumpriu|(inativ|suspens|dispensad|indeferid){_GENDER}|trancad{_GENDER}(voluntariamente)?"
             f"|trancamento|transferid{_GENDER}intern(o|a|amente)|cancelamentoporduplicidade"
             "|aproveitamento(de)?estudos?|certificacao(de)?conhecimentos?|tranc|canc|disp|cump|incorp"
+            f"|(remanejad|expuls){_GENDER}|mudoudeturma"
         ),
         left_class_or_school=(
             f"desistente|desistencia|abandono|cancelamento|(cancelad|transferid|excluid){_GENDER}"
+            f"|saiu|desistiu|abandonou|transferencia|mudoudeescola|saiudaescola|ex{_STUDENT}"
         ),
         usually_left_school=f"evasao|(removid|concluid|evadid){_GENDER}",
         left_school=(
             f"(formad|desligad|jubilad|egress|falecid){_GENDER}|transferid{_GENDER}extern(o|a|amente)"
             f"|cancelamento(compulsorio|pordesligamento)|cancelad{_GENDER}(compulsoria|voluntaria)mente"
         ),
-        everyday=f"pendente|intercambio|cumpriu|((nao)?(concluid|cadastrad)|dispensad|indeferid){_GENDER}",
+        everyday=(
+            "pendente|intercambio|cumpriu|frequente|repetente|saiu|transferencia"
+            f"|((nao)?(concluid|cadastrad)|dispensad|indeferid|novat|veteran){_GENDER}"
+        ),
         yes="s|sim|verdadeiro",
         no="n|nao|falso",
     ),
     Roles(
-        owner="don[oa]|professora?|docente(externo)?",
+        owner="don[oa]|professor(a|es|as)?|docente(externo)?",
         moderator="moderadora?|monitora?|docenciaassistida",
-        member="membro|alun(o|a|oa)|estudante|discente",
-        outsider="responsavel|observadora?|visitante",
+        member=f"membro|alunoa|{_STUDENT}",
+        outsider=(
+            f"({_GUARDIAN}(ou)?)+[12]?|(mae|pai)d[aeo].+|avo|ti[oa]|irmao?|madrasta|padrasto|familiar"
+            "|observadora?|visitante|ouvinte"
+        ),
         of_any_group="don[oa]|moderadora?|membro|visitante|observadora?",
     ),
     Renaming(
