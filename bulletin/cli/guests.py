@@ -68,7 +68,7 @@ def say_what_link_opens(show: Printer, terms: GuestTerms | None, label: Callable
         show.notice(N_("New accounts are members, who can read all public channels."))
         return
     if terms.channels:
-        channels = escape_controls(", ".join(map(label, terms.channels)))
+        channels = escape_controls(", ".join(terms.titles or map(label, terms.channels)))
         show.notice(N_("New accounts are guests, who can read only: {channels}"), channels=channels)
     else:
         show.notice(N_("New accounts are guests, who can read no channel until its owner adds them."))

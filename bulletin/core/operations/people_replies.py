@@ -6,7 +6,7 @@ from bulletin.core.board.access.guests import invited_channels, space_links_crea
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.identity_provider import AS_MEMBERS
-from bulletin.core.board.settings import GUEST_LINK, INVITE_ONLY, LINK, POLICY, RULES
+from bulletin.core.board.settings import GUEST_LINK, INVITE_ONLY, LINK, POLICY, RULES, TITLE
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
@@ -146,11 +146,13 @@ class GuestTerms:
     :param channels: all that they can read.
     :param until: when their access ends, in seconds since the epoch; or 0.
     :param sso_members: whether those whom the provider's join rule admits become members instead.
+    :param titles: what an invitation's ``channels`` are called now. It is empty if none was renamed.
     """
 
     channels: Annotated[tuple[str, ...], Field("channels", list_of(validation.name))]
     until: Annotated[float, Field("until", _TIME, 0.0)] = 0.0
     sso_members: Annotated[bool, Field("sso_members", FLAG, default=False)] = False
+    titles: Annotated[tuple[str, ...], Field("titles", list_of(string), ())] = ()
 
 
 GUEST_TERMS: Final = Field("guests", object_of(GuestTerms), None, pack=to_fields)
@@ -161,7 +163,9 @@ def guest_terms(board: BoardState, link_id: str) -> GuestTerms | None:
     settings, provider = board.settings, board.settings.logins.provider
     sso_members = provider is not None and provider.join_as == AS_MEMBERS
     if (invitation := settings.get(GUEST_LINK, "", link_id)) and settings.policy == INVITE_ONLY:
-        return GuestTerms(tuple(invited_channels(settings, invitation)), invitation.until, sso_members)
+        channels = tuple(invited_channels(settings, invitation))
+        titles = tuple(settings.get(TITLE, channel) or channel for channel in channels)
+        return GuestTerms(channels, invitation.until, sso_members, () if titles == channels else titles)
     space = settings.spaces.space_by_link.get(link_id)
     if space is None or link_id in settings.get_all(LINK):
         return None

@@ -2,8 +2,8 @@
 // Where an invitation leads a guest after the login. It changes no existing account.
 
 import { address } from '../../basics/address.js';
-import { readable } from '../../model/names/readable.js';
 import { say } from '../../widgets/guests/sentences.js';
+import { channelLabels } from '../../widgets/guests/terms.js';
 import { namesChannel } from './links.js';
 import { showScreen } from './screens.js';
 import { say as sayOfEntry } from './sentences.js';
@@ -28,6 +28,6 @@ export async function enterAsGuest(terms, user) {
   const isOpen = await Promise.all(channels.map((channel) => namesChannel({ channel }, user)));
   const first = channels[isOpen.indexOf(true)];
   if (first) history.replaceState(null, '', address(`#${first}`));
-  const closed = channels.filter((_, index) => !isOpen[index]).map((channel) => `#${readable(channel)}`);
+  const closed = channelLabels(terms).filter((_, index) => !isOpen[index]);
   if (closed.length) await explain(say('askToBeAdded', { user, channels: closed.join(', ') }));
 }

@@ -53,7 +53,7 @@ export async function joinSpace(key, { which, title, creates_accounts: createsAc
     // The tab keeps the link, and its next user may not be the one who opened it.
     const decline = { type: 'button', id: 'decline-join', className: 'plain', onclick: declineLink };
     find('login-form')?.append(element('button', decline, say('decline')));
-    const terms = guests ? ` ${say('asGuest')}` : '';
+    const terms = guests && createsAccounts ? ` ${say('asGuest')}` : '';
     const ssoGreeting = say('onlyAccounts', { space }) + (guests?.sso_members ? '' : terms);
     const greeting = say('anybody', { space }) + terms;
     user = await login('', key, createsAccounts ? { ssoGreeting, greeting }

@@ -39,9 +39,12 @@ export async function spaceLinkTerms(board) {
   return { channels: [], sso_members: (await read('sso')).join_as === 'members' };
 }
 
+/** @param {Replies.GuestTerms} terms Returns what its channels are called, for a page that isn't logged in. */
+export const channelLabels = ({ channels, titles = channels }) => titles.map((title) => `#${readable(title)}`);
+
 /** @param {Replies.GuestTerms} terms Returns the login's greetings for whoever opens a guest's invitation. */
 export function greetGuest(terms) {
-  const channels = terms.channels.map((channel) => `#${readable(channel)}`).join(', ');
+  const channels = channelLabels(terms).join(', ');
   const greeting = paragraph(say(channels ? 'invited' : 'createsIdleGuests', { channels }), endOf(terms));
   return { greeting, ssoGreeting: greeting };
 }
