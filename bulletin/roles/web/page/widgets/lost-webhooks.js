@@ -16,13 +16,14 @@ const say = sentenceTable({
 
 /**
  * Returns the webhooks that somebody's removal would revoke. A failure must not prevent an urgent removal.
- * @param {string} person
+ * @param {string | string[]} people
  * @param {string} [channel] Without it, these are all their webhooks.
  * @param {SettingValues['papel']} [role] The role that they get instead of being removed.
  * @returns {Promise<Replies.Webhook[]>}
  */
-export async function fetchLostWebhooks(person, channel, role) {
-  const preview = await read('preview_removal', { channel, members: [person], role }).catch(ignoreFailure);
+export async function fetchLostWebhooks(people, channel, role) {
+  const members = [people].flat();
+  const preview = await read('preview_removal', { channel, members, role }).catch(ignoreFailure);
   return preview?.webhooks ?? [];
 }
 

@@ -18,7 +18,7 @@ export const say = spaceSentenceTable({
  * @typedef {object} Dialogs
  * @property {(space: string) => Promise<unknown>} open
  * @property {() => Promise<unknown>} askToCreate
- * @property {(space: string, user: string) => Promise<void>} askToRemove
+ * @property {(space: string, users: string[]) => Promise<void>} askToRemove
  * @property {(channel: string) => Promise<unknown>} askToMove
  */
 
@@ -29,8 +29,8 @@ export const connectSpaceDialogs = (/** @type {Dialogs} */ connected) => (dialog
 
 export const openSpace = (/** @type {string} */ space) => dialogs.open(space);
 
-/** @type {(space: string, user: string) => Promise<void>} */
-export const removeFromSpace = (space, user) => dialogs.askToRemove(space, user);
+/** @type {(space: string, ...users: string[]) => Promise<void>} */
+export const removeFromSpace = (space, ...users) => dialogs.askToRemove(space, users);
 
 /**
  * Returns the warning, if any, before somebody leaves a channel's staff.

@@ -19,6 +19,7 @@ export const say = sentenceTable({
   promote: 'Make moderator of {channel}', promoteQuestion: 'Make {name} a moderator of {channel}?',
   demote: 'Remove as moderator of {channel}', demoteQuestion: 'Remove {name} as a moderator of {channel}?',
   remove: 'Remove from {channel}', removeQuestion: 'Remove {name} from {channel}?',
+  removeSeveralQuestion: 'Remove these {count} people from {channel}?',
   roleQuestion: 'Change the role of {name} to “{role}”?',
   ownerHelp: 'Owners can delete channels and posts, look up who asked any anonymous question here, '
     + 'and remove anybody, including you.',
@@ -26,6 +27,21 @@ export const say = sentenceTable({
   demoteHelp: 'Any bots of theirs with a higher role here are demoted too.',
   manage: 'Manage on the whole board', confirm: 'Confirm', saved: 'Saved',
 });
+
+/**
+ * Returns the title of the question before a removal. Several people are named in a list below it.
+ * @param {string[]} people
+ * @param {string} channel
+ */
+export function removalTexts(people, channel) {
+  const names = people.map(displayName);
+  if (names.length === 1) return { title: say('removeQuestion', { name: names[0], channel }), list: [] };
+  const items = names.map((name) => element('li', {}, element('bdi', {}, name)));
+  return {
+    title: say('removeSeveralQuestion', { count: names.length, channel }),
+    list: [element('div', { className: 'affected' }, element('ul', { tabIndex: 0 }, ...items))],
+  };
+}
 
 /** @typedef {'mute' | 'unmute' | 'promote' | 'demote' | 'remove'} Change */
 /** @typedef {{channel: string, settings: ChannelSettings, owns: boolean, moderates: boolean}} Channel */

@@ -5,7 +5,7 @@ import { read, write } from '../../api/ask.js';
 import { element, find } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
-import { displayName, loadNames } from '../../model/names/directory.js';
+import { loadNames } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { ignoreFailure } from '../../state/people-requests.js';
 import { lastTeacherWarning } from '../../widgets/last-teacher.js';
@@ -15,7 +15,7 @@ import { TabbedDialog } from '../../widgets/tabbed-dialog.js';
 import { invitations } from '../admin/invite-tab.js';
 import { createLink } from '../admin/share.js';
 import { Roster } from '../channels/roster.js';
-import { say as sayOfModeration } from '../person/moderation.js';
+import { removalTexts } from '../person/moderation.js';
 import { openCard } from '../person/person-card.js';
 import { askForSpace } from './create.js';
 import { settingsFromOutside } from './outsider.js';
@@ -116,42 +116,45 @@ export class SpaceDialog extends TabbedDialog {
   }
 
   /**
-   * Also offers to replace the join links, with which the person could return under another name.
+   * Also offers to replace the join links, with which the people could return under another name.
    * @param {string} space
-   * @param {string} which
+   * @param {string[]} people
    */
-  async askToRemove(space, which) {
+  async askToRemove(space, people) {
     const { user, host: { board } } = this;
     const [reply, shown, warning, lost] = await Promise.all([
       read('links', { space }).catch(ignoreFailure),
       board.spaces.has(space) ? read('settings', { channel: space, brief: true }).catch(ignoreFailure) : null,
-      lastTeacherWarning(user, [which], space),
-      fetchLostWebhooks(which, space),
+      lastTeacherWarning(user, people, space),
+      fetchLostWebhooks(people, space),
     ]);
     const isArchived = board.spaces.has(space) ? board.archived.has(space) : this.settings.arquivado;
     const hasLinks = reply?.links.length !== 0 && !isArchived;
     const mayReplace = hasLinks && !board.isRestricted;
     const replaces = element('input', { type: 'checkbox', id: 'replace-link', checked: mayReplace });
-    const webhooks = webhookOffer(lost, which);
+    const webhooks = webhookOffer(lost, people.length === 1 ? people[0] : undefined);
     const send = async () => {
-      await write('set', { user, channel: space, setting: 'papel', which, value: null, ...webhooks.fields() });
+      for (const which of people) {
+        await write('set', { user, channel: space, setting: 'papel', which, value: null, ...webhooks.fields() });
+      }
       if (!replaces.checked) return this.reload();
       // As an administrator's own, the new link would be able to do more than a teacher's.
       const old = board.settings.administrador ? (await read('links', { space })).links : [];
       const like = (old.find((each) => each.creates_accounts) ?? old[0])?.id;
       const link = await createLink(this, { kind: 'join', space, replace: true, like });
       replaces.closest('dialog')?.close();
-      this.#switchTo(space, 'links');
+      // An open roster keeps the people who are chosen to be added.
+      if (!this.dialog.open || space !== this.channel) this.#switchTo(space, 'links');
       const view = this.#linksTab();
       this.select('links', view);
       await this.attempt(() => view.share(link));
     };
-    const names = { name: displayName(which), channel: this.#titleOf(space) };
+    const { title, list } = removalTexts(people, this.#titleOf(space));
     const offer = element('label', { className: 'tick' }, replaces, say('replaceLink'));
     question({
-      title: sayOfModeration('removeQuestion', names),
+      title,
       help: say('removeHelp') + (shown?.settings.silencio_oculto ? `\n\n${sayCommon('removalIdentifies')}` : ''),
-      details: [...warning, ...webhooks.details, ...(mayReplace ? [offer] : [])],
+      details: [...list, ...warning, ...webhooks.details, ...(mayReplace ? [offer] : [])],
       button: sayCommon('remove'),
       isDestructive: true,
       send,

@@ -30,7 +30,7 @@ export const offerSpaces = (board, refresh, go) => {
   connectSpaceDialogs({
     open: async (space) => (await loadDialog())?.open(space),
     askToCreate: async () => (await loadDialog())?.askToCreate(),
-    askToRemove: async (space, user) => (await loadDialog())?.askToRemove(space, user),
+    askToRemove: async (space, users) => (await loadDialog())?.askToRemove(space, users),
     askToMove: async (channel) => (await orOfferReload(import('./move.js')))?.askToMove(board, channel),
   });
   const shortcut = Object.assign(newSpaceButton('new-space', 'newSpace'), { hidden: true });
