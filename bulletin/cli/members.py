@@ -160,7 +160,8 @@ def _usable_entries(host: CommandContext, read: ClassListRead, *, removes: bool)
         return entries
     rows = "; ".join(f"{each.entry} ({each.status})" for each in left_out)
     if not removes:
-        host.show.notice(N_("Left out because of their status or role: {rows}"), rows=rows)
+        template = N_("Skipped because of their status or role. Any who are members stay so: {rows}")
+        host.show.notice(template, rows=rows)
         return entries
     if entries:
         template = N_(
