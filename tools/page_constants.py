@@ -25,7 +25,7 @@ SOURCES = {
     "core.formatting.tables": "COLUMNS_MAX",
     "core.levels": "NEWEST_LEVEL",
     "core.limits": "FILE_NAME_BYTES_MAX FILES_PER_POST NAME_BYTES_MAX PAGE_POSTS_MAX PIECE_BYTES "
-    "REQUEST_BYTES_MAX TEACHER_QUOTA_BYTES USER_QUOTA_BYTES",
+    "GUEST_NOTICE_SECONDS REQUEST_BYTES_MAX TEACHER_QUOTA_BYTES USER_QUOTA_BYTES",
     "core.operations.people": "SETUP_REMOVALS_MAX",
     "core.operations.read_positions": "POSITIONS_PER_WRITE_MAX",
     "core.operations.reports": "REASON_BYTES_MAX",

@@ -182,6 +182,9 @@ LAN_SUFFIXES: Final = ("local", "lan", "home", "home.arpa", "internal", "localdo
 CHANNEL_MEMBERS_MAX: Final = 5000
 """Maximum number of roles in a channel or a space."""
 
+GUEST_NOTICE_SECONDS: Final = 7 * 86_400
+"""How long before a guest's end the guest and the administrators are told."""
+
 SPACE_CHANNELS_MAX: Final = 50
 SPACE_LINKS_MAX: Final = 20
 """Maximum number of channels, and of unexpired join links, in one space."""

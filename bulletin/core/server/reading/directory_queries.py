@@ -22,6 +22,7 @@ from bulletin.core.class_lists.reader import Entry
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.input_checks.imitations import unknown_name_refusal
+from bulletin.core.limits import GUEST_NOTICE_SECONDS
 from bulletin.core.operations.directory import (
     CLASS_LIST_BYTES_MAX,
     ClassListColumn,
@@ -132,26 +133,36 @@ def _matching(
     names, typed = board.names, query.matching.strip().removeprefix("@")
     prefixes = words_of(typed)
     contacts = contacts_of(board.settings, request.user) if query.reachable else None
+    has_ended = board.settings.guests.has_ended
     candidates = sight.only if contacts is None else contacts
 
     def is_offered(user: str) -> bool:
         is_reachable = (contacts is None or user in contacts) and (not sight.is_limited or user in sight)
         if is_reachable and query.reachable and user in board.settings.guests.names:
             is_reachable = may_converse(board.settings, request.user, user)
-        return is_reachable and names.is_listed(user) and (query.manage or user not in names.removed)
+        if not (is_reachable and names.is_listed(user)):
+            return False
+        return query.manage or not (user in names.removed or has_ended(user, request.time))
 
     def ranked(users: Iterable[str]) -> Iterator[str]:
         return filter(is_offered, sorted(users, key=lambda user: names.words.rank(user, prefixes)))
 
     near = board.settings.get_all(ADMINISTRATOR) if query.manage else neighbours(board, request.user)
+    ending = _ending_soon(board, request.time) if query.manage else iter(())
     yield from filter(is_offered, names.meant_by(typed))
-    for group in (iter(board.settings.roles.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
+    for group in (iter(board.settings.roles.roles_in(channel)), islice(near, NEIGHBOURS_MAX), ending):
         yield from ranked(dict.fromkeys(names.words.among(group, prefixes)))
     if candidates is None:
         strangers = filter(is_offered, names.words.with_prefixes(prefixes))
     else:  # Most of the board is out of reach, so filtering all matches would visit everybody.
         strangers = filter(is_offered, names.words.among(iter(sorted(candidates)), prefixes))
     yield from ranked(_first(strangers, max(query.limit + 1, RANKED_MIN)))
+
+
+def _ending_soon(board: StateMachine, time: float) -> Iterator[str]:
+    """Yield the guests whose access is about to end."""
+    guests = board.settings.guests
+    return (user for user in guests.ends if time < guests.end_of(user) <= time + GUEST_NOTICE_SECONDS)
 
 
 def _totals(board: StateMachine) -> tuple[int, int, int]:

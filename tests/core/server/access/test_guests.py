@@ -1,5 +1,7 @@
 """Guests: who becomes one, whom they see, and their end. `test_permissions` tries every operation."""
 
+import re
+
 from bulletin.core.board.settings import TRUSTED_DATE
 from bulletin.core.server import dates
 from bulletin.core.server.push import expired_logins
@@ -43,6 +45,15 @@ class LinkTests(GuestCase):
         self.assertEqual(self.channels_of("eva"), {"project"})
         self.assertEqual(self.do("eva", "settings")["settings"]["visitante_ate"], until)
         self.assertEqual(self.do("bia", "settings", channel="project")["settings"]["visitantes"], ["eva"])
+
+    def test_invitation_names_a_renamed_channel_by_its_title(self):
+        self.do(
+            "root", "create_link", kind="invite", key=GUEST_KEY, guest=True, channels=["avisos", "project"]
+        )
+        self.do("bia", "set", channel="project", setting="titulo", value="Apollo")
+        self.assertEqual(
+            self.terms(GUEST_KEY), {"channels": ["avisos", "project"], "titles": ["avisos", "Apollo"]}
+        )
 
     def test_invitation_opens_no_channel_that_became_private_or_was_replaced(self):
         channels = ["project", "salaries"]
@@ -100,6 +111,21 @@ class JoinRuleTests(GuestCase):
         self.assertTrue(self.arrive("ivo", invite=JOIN_KEY))
         self.assertTrue(self.arrive("rui", invite="made up"))
         self.assertFalse(self.arrive("lia", invite=MEMBER_KEY))
+
+    def test_guest_who_comes_by_single_sign_on_gets_the_invitations_channels_until_its_end(self):
+        self.configure()
+        terms = {"guest": True, "channels": ["avisos"], "guest_until": self.in_days(2)}
+        self.do("root", "create_link", kind="invite", key=GUEST_KEY, **terms)
+        self.assertTrue(self.arrive("eva", invite=GUEST_KEY))
+        self.tokens["eva"] = self.sso("eva")["token"]  # A later login needs no link, and opens nothing more.
+        self.assertEqual(self.channels_of("eva"), {"avisos"})
+        self.expect("sem_permissao", "eva", "history", channel="salaries")
+        self.skip_days(3)
+        self.expect("visita_encerrada", "eva", "history", channel="avisos")
+        self.assertEqual(self.sso("eva").get("motivo"), "visita_encerrada")
+        self.do("root", "set", setting="visitante_ate", which="eva", value=self.in_days(30))
+        self.tokens["eva"] = self.sso("eva")["token"]
+        self.assertEqual(self.channels_of("eva"), {"avisos"})
 
 
 class SightTests(GuestCase):
@@ -267,6 +293,32 @@ class DemotionTests(GuestCase):
         self.mark("bia", is_guest=False)
         self.assertIn("salaries", self.channels_of("bia") & self.channels_of("robo"))
 
+    def test_pushes_and_summaries_omit_the_lost_channels_even_for_earlier_posts(self):
+        def post_everywhere(moment):
+            for channel in "salaries", "project":
+                self.do("root", "publish", channel=channel, message=f"@bia {channel} {moment}")
+
+        def pushed():
+            self.cluster.run(60)
+            sent = b" ".join(payload for _, payload in self.cluster.push_gateway.sent.pop("phone", []))
+            return set(re.findall("(?:salaries|project) [a-z]+", sent.decode()))
+
+        self.do(
+            "bia", "subscribe_push", subscription={"endpoint": f"{SERVICE}/phone", "keys": KEYS}, page=PAGE
+        )
+        self.add_address(self.tokens["bia"], "bia@school.invalid")
+        for channel in "salaries", "project":  # Summaries have only announcements.
+            self.do("root", "set", channel=channel, setting="anuncios", value=True)
+        post_everywhere("before")
+        self.assertEqual(pushed(), {"salaries before", "project before"})
+        post_everywhere("waiting")  # Their pushes are still delayed at the demotion.
+        self.mark("bia")
+        self.assertEqual(pushed(), {"project waiting"})
+        post_everywhere("after")
+        self.assertEqual(pushed(), {"project after"})
+        mailed = self.quoted(each for each in self.round() if each.content.user == "bia")
+        self.assertEqual(mailed, [f"@bia project {each}" for each in ("before", "waiting", "after")])
+
     def test_guests_have_no_powers_and_nobody_with_powers_becomes_one(self):
         self.mark("bia")
         for setting, user in ("administrador", "bia"), ("convida", "bia"), ("visitante", "root"):
@@ -352,6 +404,16 @@ class EndTests(GuestCase):
         self.assertEqual(mailed, ["before", "again"])
         pushed = b" ".join(payload for _, payload in self.cluster.push_gateway.sent["phone"]).decode()
         self.assertEqual([text for text in ("hidden", "before", "after", "again") if text in pushed], mailed)
+
+    def test_completion_omits_ended_guests_and_administrators_get_the_next_ends_first(self):
+        def found(**fields):
+            return [each["name"] for each in self.do("root", "find_people", **fields)["people"]]
+
+        self.invite_guest("ada", "avisos", guest_until=self.in_days(30))
+        self.assertEqual(set(found(matching="", manage=True, limit=2)), {"root", "eva"})
+        self.assertEqual(found(matching="ev"), ["eva"])
+        self.skip_days(3)
+        self.assertEqual([found(matching="ev"), found(matching="ev", manage=True)], [[], ["eva"]])
 
     def test_no_reset_link_is_mailed_after_the_end(self):
         self.add_address(self.tokens["eva"], "eva@school.invalid", resets=True)

@@ -1234,6 +1234,7 @@ declare namespace Replies {
     channels: string[];
     until?: number;
     sso_members?: boolean;
+    titles?: string[];
   }
   interface Home {
     waiting: Question[];

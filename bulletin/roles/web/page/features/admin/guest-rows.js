@@ -4,12 +4,12 @@
 import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
-import { admitsGuests } from '../../model/names/guests.js';
+import { admitsGuests, hasEnded } from '../../model/names/guests.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { question } from '../../widgets/question.js';
 import { shownName } from './people.js';
 import { invitationOffer } from './replaced-invitations.js';
-import { hasEnded, lastDay, lastDayField } from '../../widgets/guests/dates.js';
+import { lastDay, lastDayField } from '../../widgets/guests/dates.js';
 import { say } from '../../widgets/guests/sentences.js';
 
 /**

@@ -3,6 +3,7 @@
 
 import { arrange, element, icon } from '../../basics/dom.js';
 import { choose } from '../../basics/text.js';
+import { endsSoon } from '../../model/names/guests.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { busiestAccounts } from './busiest.js';
 import { badges, fetchPeople, shownName } from './people.js';
@@ -60,7 +61,10 @@ export function peopleTab(admin) {
     const query = search.value.trim();
     const { people: found, more, total } = await fetchPeople(board, query, ROWS_MAX);
     people = new Map(found.map((person) => [person.name, person]));
-    const rank = (/** @type {string} */ name) => (get(name).removed ? 2 : get(name).administrator ? 0 : 1);
+    const rank = (/** @type {string} */ name) => {
+      const { removed, administrator, guest_until: until } = get(name);
+      return removed ? 3 : administrator ? 0 : endsSoon(until) ? 1 : 2;
+    };
     const label = (/** @type {string} */ name) => shownName(get(name));
     /** @type {string[]} */
     const names = query ? [...people.keys()] : choose([...people.keys()], '', null, Infinity, label).names;

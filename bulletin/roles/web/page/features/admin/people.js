@@ -3,12 +3,13 @@
 
 import { element } from '../../basics/dom.js';
 import { isPermanent } from '../../model/mute-durations.js';
+import { endsSoon, hasEnded } from '../../model/names/guests.js';
 import { readable } from '../../model/names/readable.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
 import { fullProfile } from '../../state/directory.js';
 import { findPeople } from '../../state/people-requests.js';
-import { hasEnded, lastDay } from '../../widgets/guests/dates.js';
+import { lastDay } from '../../widgets/guests/dates.js';
 import { say as sayOfGuests } from '../../widgets/guests/sentences.js';
 import { say } from './sentences.js';
 import { time } from './times.js';
@@ -44,7 +45,8 @@ export function badges(person) {
   const until = person.guest_until ?? 0;
   const guest = until ? sayOfGuests('badgeUntil', { date: lastDay(until) }) : sayOfNames('guest');
   return [
-    hasEnded(until) ? badge(sayOfGuests('badgeEnded'), 'danger') : person.guest && badge(guest),
+    endsSoon(until) && badge(sayOfGuests('badgeEndsSoon'), 'warning'),
+    hasEnded(until) ? badge(sayOfNames('accessEnded'), 'danger') : person.guest && badge(guest),
     person.administrator && badge(say('administrator'), 'accent'),
     !person.administrator && isTeacher(person) && badge(say('teacher'), 'warning'),
     person.owner && badge(say('botOf', { name: readable(person.owner) })),

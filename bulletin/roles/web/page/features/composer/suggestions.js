@@ -5,6 +5,7 @@ import { JOINING_SCRIPT, complete, fold, insideLast, wordsOf } from '../../basic
 import { maskFormulas, mayEndInFormula } from '../../model/formatting/formulas.js';
 import { UNSPACED, timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, nameToMention, namesOf } from '../../model/names/directory.js';
+import { isEndedGuest } from '../../model/names/guests.js';
 import { isGuest } from '../../model/names/teachers.js';
 import { EMOJI } from '../../widgets/emoji/table.js';
 import { say } from '../inbox/sentences.js';
@@ -70,7 +71,7 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] 
   if (typed.includes(' ') && [...users.keys()].some((name) => fold(typed).startsWith(`${fold(name)} `))) return [];
   const names = [...users.keys()];
   const fitting = [...complete(names, typed), ...names.filter((name) => skipsWordsOf(name, typed))];
-  const found = new Set(fitting.flatMap((name) => users.get(name) ?? []));
+  const found = new Set(fitting.flatMap((name) => users.get(name) ?? []).filter((user) => !isEndedGuest(user)));
   const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
   const inside = new Set(members?.());
   const preferred = [...recent(), ...[...found].filter((user) => inside.has(user)),

@@ -7,7 +7,7 @@ import { element } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
-import { involvesGuest } from '../../model/names/guests.js';
+import { hasEnded, involvesGuest } from '../../model/names/guests.js';
 import { readable } from '../../model/names/readable.js';
 import { say } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
@@ -33,6 +33,7 @@ const fact = (term, ...description) => [element('dt', { className: 'muted' }, te
 function roleOf(person, roles) {
   const { name, administrator, removed, owner } = person;
   if (removed) return element('strong', { className: 'error' }, say('removed'));
+  if (hasEnded(person.guest_until)) return element('strong', { className: 'error' }, say('accessEnded'));
   if (owner) return sayCommon('bot');
   if (administrator) return badge();
   if (isTeacher(person)) return teacherBadge();
@@ -74,9 +75,10 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
     };
     const verdict = (board.isRestricted || involvesGuest(board, `@${user}`)) &&
       (await read('check_contact', { with: user }).catch(ignoreRefusal));
-    dialog.append(verdict && !verdict.allowed
+    const contact = verdict && !verdict.allowed
       ? element('p', { id: 'card-restricted', className: 'muted' }, say('mayNotWrite'))
-      : element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
+      : element('button', { type: 'button', id: 'card-write', onclick: write }, say('write'));
+    if (!hasEnded(person.guest_until)) dialog.append(contact);
     // Only a member can be removed, and a large channel's brief settings don't name them.
     const complete =
       moderates && settings.total_membros ? (await read('settings', { channel })).settings : settings;

@@ -4,6 +4,7 @@
 import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
+import { isEndedGuest } from '../../model/names/guests.js';
 import { parsePlace } from '../../model/places.js';
 import { placesWithDrafts } from '../../state/writing/draft-storage.js';
 import { say } from './sentences.js';
@@ -54,7 +55,8 @@ export function recentConversations(board, current = '') {
 export function findConversations(board, text, most, reachable) {
   const hasHistory = (/** @type {string} */ user) =>
     board.unread.posts.has(`@${user}`) || board.latest.has(`@${user}`);
-  const mayWriteTo = (/** @type {string} */ user) => reachable?.includes(user) ?? !board.removed.has(user);
+  const mayWriteTo = (/** @type {string} */ user) =>
+    !isEndedGuest(user) && (reachable?.includes(user) ?? !board.removed.has(user));
   const others = [...board.people]
     .filter((user) => user !== board.user && (mayWriteTo(user) || hasHistory(user)));
   const fits = (/** @type {string} */ user) => user !== board.user && fold(`${user} ${displayName(user)}`).includes(fold(text));

@@ -1,12 +1,22 @@
 // @ts-check
 // Who is a guest, and where the board has any. A guest reads only the channels in which they have a role.
 
-import { authorOf } from './teachers.js';
+import { GUEST_NOTICE_SECONDS } from '../../basics/limits.js';
+import { authorOf, profileOf } from './teachers.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
 
 /** @param {Post} post */
 export const isByGuest = (post) => Boolean(authorOf(post)?.guest);
+
+/** @param {number} [end] When a guest's access ends, in seconds since the epoch; or 0. */
+export const hasEnded = (end = 0) => end > 0 && end <= Date.now() / 1000;
+
+/** @param {number} [end] */
+export const endsSoon = (end = 0) => end > 0 && !hasEnded(end) && hasEnded(end - GUEST_NOTICE_SECONDS);
+
+/** @param {string} user Whether this is a guest who can no longer log in. */
+export const isEndedGuest = (user) => hasEnded(profileOf(user)?.guest_until);
 
 /** @param {Store} board */
 export const admitsGuests = (board) => board.settings.politica === 'convite';

@@ -7,6 +7,7 @@ export const say = sentenceTable({
   teacher: 'Teacher',
   guest: 'Guest',
   guests: ['{number} guest', '{number} guests'],
+  accessEnded: 'Access ended',
   addGuest: 'Add a guest',
   moderator: 'Moderator',
   from: '{name}',

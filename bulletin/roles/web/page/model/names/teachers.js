@@ -55,7 +55,10 @@ export function spaceSentenceTable(table, forClasses, forTeams = {}) {
 export const isTeacher = (person) => hasTeachers() && Boolean(person?.may_invite && !person.owner);
 
 /** @param {string} user */
-export const isGuest = (user) => Boolean(board?.profiles.get(user)?.guest);
+export const profileOf = (user) => board?.profiles.get(user);
+
+/** @param {string} user */
+export const isGuest = (user) => Boolean(profileOf(user)?.guest);
 
 /** @param {Post} post Returns the profile of the person who wrote it here, under their own name. */
 export const authorOf = ({ src, user, bot, imported, anonymous }) =>

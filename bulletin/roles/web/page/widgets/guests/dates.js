@@ -13,9 +13,6 @@ const fieldValue = (day) => toField(day).slice(0, 10);
 /** @param {number} end In seconds since the epoch. */
 export const lastDay = (end) => format.format((end - 1) * 1000);
 
-/** @param {number} end */
-export const hasEnded = (end) => end > 0 && end <= Date.now() / 1000;
-
 /** Returns a field for the last day, and a function that reads the end from it. An empty field means none. */
 export function lastDayField(end = 0) {
   const field = element('input', {

@@ -49,11 +49,12 @@ export const say = sentenceTable({
   changeEnd: 'Change',
   endHelp: 'After this day, {name} can’t log in. Nothing is deleted. Leave it empty for no end.',
   badgeUntil: 'Guest until {date}',
-  badgeEnded: 'Access ended',
+  badgeEndsSoon: 'Access ends soon',
   // the board's settings
   policyOpens: 'That includes the guests.',
   purposeOpens: 'Links to spaces, also existing ones, will create members, who can read all public channels.',
   // for a guest
   youAre: 'You are a guest, and see only the channels to which you were added.',
   yourLastDay: 'Your last day is {date}.',
+  yourEndIsNear: 'Your access as a guest ends after {date}. To stay longer, ask an administrator.',
 });

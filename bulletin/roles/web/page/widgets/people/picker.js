@@ -4,6 +4,7 @@
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
+import { isEndedGuest } from '../../model/names/guests.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isGuest } from '../../model/names/teachers.js';
 import { repair } from '../../model/pasting/repair.js';
@@ -29,6 +30,12 @@ const PROBLEMS_SHOWN = 50;
  * @property {() => void} [changed]
  * @property {boolean} [enrols] Whether the chosen people become ordinary members.
  * @property {() => Promise<string[]>} [fetchRemoved] Who was removed from where they will be added.
+ * @property {Members} [members] With them, the report names the members whom a pasted table leaves out.
+ *
+ * @typedef {object} Members The people who are already where the chosen ones will be added.
+ * @property {() => Promise<unknown>} loadAll
+ * @property {(user: string) => Role | undefined} roleOf
+ * @property {(users: string[]) => unknown} askToRemove
  */
 
 export class PeoplePicker {
@@ -55,6 +62,8 @@ export class PeoplePicker {
   #staff = new Set();
   /** @type {Set<string> | null} Fetched when the first person is chosen. */
   #removed = null;
+  /** Identifies the staying members in the report, which a screen reader repeats whenever it is redrawn. */
+  #shownStaying = '[]';
   /** @type {HTMLElement} Holds the question about a table's name columns, or its groups. */
   #question = element('div', { className: 'table-question' });
   #chips = element('ul', { 'aria-label': say('chosen') });
@@ -93,7 +102,7 @@ export class PeoplePicker {
     });
   }
 
-  /** Returns the chosen users, without those who lack a password that they need. */
+  /** Returns the chosen users, without ended guests and those who lack a password that they need. */
   users() {
     return [...this.#chosen].filter((user) => !this.#isLeftOut(user));
   }
@@ -117,6 +126,11 @@ export class PeoplePicker {
     // Once a form has sent everybody, unticking a group would not take its people out again.
     if (users.length && !this.#chosen.size) this.#question.replaceChildren();
     this.#show();
+  }
+
+  /** Call it when the members may have changed. */
+  followMembers() {
+    if (this.#shownStaying !== JSON.stringify(this.#inactiveRows().staying)) this.#showReport();
   }
 
   /** Takes in what is typed, and returns whether the form can be sent. A name that had to be completed is shown first. */
@@ -160,6 +174,7 @@ export class PeoplePicker {
       const table = await readClassList(this.board, text, nameColumns);
       const asking = table.name_columns && await orOfferReload(import('./name-columns.js'));
       const sorting = table.groups && await orOfferReload(import('./groups.js'));
+      if (table.left_out) await this.options.members?.loadAll();
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
       if (table.name_columns) {
         const answer = (/** @type {string[]} */ headings) => {
@@ -224,7 +239,7 @@ export class PeoplePicker {
 
   /** @param {string} user */
   #isLeftOut(user, count = this.#chosen.size) {
-    return this.options.needsPassword(count) && !this.board.profiles.get(user)?.has_password;
+    return isEndedGuest(user) || (this.options.needsPassword(count) && !this.board.profiles.get(user)?.has_password);
   }
 
   /** @param {ClipboardEvent} event An input would turn the line breaks into blanks. */
@@ -284,7 +299,7 @@ export class PeoplePicker {
     return this.#finder
       .complete(typed, this.#search.found)
       .filter((user) => !this.#search.isFiltered || this.#search.found.includes(user))
-      .filter((user) => !this.#chosen.has(user) && !this.options.skips(user));
+      .filter((user) => !this.#chosen.has(user) && !this.options.skips(user) && !isEndedGuest(user));
   }
 
   #suggest() {
@@ -365,8 +380,35 @@ export class PeoplePicker {
     if (this.users().some((user) => removed.has(user))) this.#showReport();
   }
 
+  /** Divides the rows that a status leaves out into those of members, who stay, and the others. */
+  #inactiveRows() {
+    const { entries = [], left_out: leftOut = [] } = this.#table;
+    const rows = leftOut.filter((row) => !row.groups);
+    // Somebody who has changed classes may have an active row too.
+    const active = new Set([...entries, ...leftOut.filter((row) => row.groups)].flatMap(({ users }) => users));
+    const isMember = (/** @type {Replies.ClassListEntry} */ { users }) =>
+      users.length === 1 && Boolean(this.options.members?.roleOf(users[0]));
+    return {
+      staying: rows.filter((row) => isMember(row) && !active.has(row.users[0])),
+      inactive: rows.filter((row) => !isMember(row)),
+    };
+  }
+
+  /** @param {Replies.ClassListEntry[]} rows Staff are removed one by one, in the list of members. */
+  #removalOffer(rows) {
+    const { members } = this.options;
+    const users = [...new Set(rows.map((row) => row.users[0]))].filter((user) => members?.roleOf(user) === 'membro');
+    const onclick = () => {
+      this.input.focus(); // the question returns the focus there, since this button will be gone
+      members?.askToRemove(users);
+    };
+    const properties = { type: 'button', className: 'plain remove-staying', 'aria-haspopup': 'dialog', onclick };
+    return users.length ? [' ', element('button', properties, say('removeStaying'))] : [];
+  }
+
   #showReport() {
-    const leftOut = [...this.#chosen].filter((user) => this.#isLeftOut(user)).map(displayName);
+    const ended = [...this.#chosen].filter(isEndedGuest).map(displayName);
+    const leftOut = [...this.#chosen].filter((user) => this.#isLeftOut(user) && !isEndedGuest(user)).map(displayName);
     /** @type {(items: unknown[]) => string[]} */
     const rest = ({ length }) => (length > PROBLEMS_SHOWN ? [` ${say('more', { count: length - PROBLEMS_SHOWN })}`] : []);
     const lines = /** @type {const} */ (['unknown', 'partial', 'ambiguous', 'status']).flatMap((kind) => {
@@ -374,15 +416,18 @@ export class PeoplePicker {
       const buttons = entries.slice(0, PROBLEMS_SHOWN).flatMap((entry) => [' ', this.#correction(entry)]);
       return entries.length ? [element('p', { className: kind }, say(kind), ...buttons, ...rest(entries))] : [];
     });
-    if (leftOut.length) lines.push(element('p', { className: 'left-out' }, say('leftOut', { names: leftOut.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(leftOut)));
+    for (const [sentence, names] of /** @type {const} */ ([['leftOut', leftOut], ['ended', ended]])) {
+      if (names.length) lines.push(element('p', { className: 'left-out' }, say(sentence, { names: names.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(names)));
+    }
     for (const [kind, among] of /** @type {const} */ ([['returning', this.#removed], ['staff', this.options.enrols ? this.#staff : null]])) {
       const names = this.users().filter((user) => among?.has(user)).map(displayName).join(', ');
       if (names) lines.push(element('p', { className: kind }, say(kind, { names })));
     }
-    const inactive = this.#table.left_out?.filter((row) => !row.groups) ?? [];
-    if (inactive.length) {
-      const names = inactive.slice(0, PROBLEMS_SHOWN).map((row) => `${row.entry} (${row.status})`).join('; ');
-      lines.push(element('p', { className: 'inactive' }, say('inactive', { names }), ...rest(inactive)));
+    const { inactive, staying } = this.#inactiveRows();
+    this.#shownStaying = JSON.stringify(staying);
+    for (const [kind, rows] of /** @type {const} */ ([['inactive', inactive], ['staying', staying]])) {
+      const names = rows.slice(0, PROBLEMS_SHOWN).map((row) => `${row.entry} (${row.status})`).join('; ');
+      if (names) lines.push(element('p', { className: kind }, say(kind, { names }), ...rest(rows), ...(rows === staying ? this.#removalOffer(rows) : [])));
     }
     const columns = /** @type {const} */ (['used', 'guessed', 'ignored'])
       .flatMap((use) => (this.#table[use] ? [say(use, { headings: this.#table[use].join(', ') })] : []));
