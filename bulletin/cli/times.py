@@ -15,6 +15,57 @@ _DURATION: Final = re.compile("[0-9]+[a-z]+", re.IGNORECASE)
 _TIME_OF_DAY: Final = re.compile("[0-9]{1,2}:[0-9]{2}")
 _DATE_AND_TIME: Final = re.compile("[0-9-]+[Tt ][0-9].*")
 """A date alone would mean midnight, which nobody expects."""
+_HOURS_ON_DIAL: Final = 12
+_HALF_DAY: Final = r"(?:[ap]m|[AP]M|Pm|[apAP]\.\s?[mM]\.?)"
+"""``Am`` is left out, since it begins a sentence."""
+_TWELVE_HOURS: Final = re.compile(rf"(.*?)(?<![0-9:-])([0-9]{{1,2}})(:[0-9]{{2}})?\s*({_HALF_DAY})")
+_TIME_IN_PIECES: Final = re.compile(
+    rf"(?:[0-9]{{4}}-[0-9-]+\s+(?=[0-9]))?(?:\S*[0-9]\s+{_HALF_DAY}(?=[,:]?(?:\s|$))|\S+)"
+)
+_COMPLETE_TIME: Final = re.compile(r".*:[0-9]{2}(?:[Zz]|[+-][0-9:]+)")
+_MORE_TIME: Final = re.compile(
+    r"(?:[0-9]+\s?(?:[smhd]|min|minut[eo]s?|hours?|horas?)|[0-9]{1,2}:[0-9]{2}|[0-9]{4}-[0-9-]+|[+-][0-9:]{2,5}"
+    r"|[ap]\.\s?m|(?-i:[ap]m|[AP]M|UTC|GMT|BRT|BST|[CEW]ES?T|[ECMP][SD]?T)"
+    r"|(?:in the|at|d[ae]|de la|por la) (?:morning|afternoon|evening|night|manhã|mañana|tarde|noite|noche))\b",
+    re.IGNORECASE,
+)
+"""Words that may go on with any time, in the chat's languages."""
+_DAY: Final = re.compile(
+    r"(?:(?:on|next|every|this|de|n[ao]|el|tod[ao]|cada|próxim[ao])\s)*"
+    r"(?:tonight|tomorrow|amanhã|mañana|(?:mon|tues|wednes|thurs|fri|satur|sun)days?"
+    r"|segunda|terça|quarta|quinta|sexta|sábado|domingo|lunes|martes|miércoles|jueves|viernes)\b",
+    re.IGNORECASE,
+)
+"""Words that may say which day a time of day means."""
+
+
+def split_time(host: CommandContext, at: str, text: str) -> tuple[str, str]:
+    """Return a time and the text after it, of which the first words may belong to the time, like ``pm``.
+
+    :raises UsageError: the text may go on with the time in a way that `read_time` doesn't understand.
+    """
+    line = f"{at} {text}".strip()
+    if " " not in at and (whole := _TIME_IN_PIECES.match(line)) and whole[0] != at:
+        at, text = whole[0], line[whole.end() :].lstrip(",:").lstrip()
+    lacks_day = not (_DURATION.fullmatch(_in_24_hours(at)) or _DATE_AND_TIME.fullmatch(at))
+    more = _MORE_TIME.match(text) or (_DAY.match(text) if lacks_day else None)
+    if more and not _COMPLETE_TIME.fullmatch(at):
+        understood = datetime.fromtimestamp(read_time(host, at), UTC).astimezone(host.show.zone)
+        message = N_(
+            "{words} could be part of the time, so nothing was scheduled. Type the whole time in this form: "
+            "{example}"
+        )
+        raise UsageError(message, words=quote_input(more[0]), example=understood.isoformat("T", "minutes"))
+    return at, text
+
+
+def _in_24_hours(text: str) -> str:
+    """Rewrite a time with ``am`` or ``pm``, and return any other text as it is."""
+    match = _TWELVE_HOURS.fullmatch(text)
+    if match is None or not 1 <= int(match[2]) <= _HOURS_ON_DIAL:
+        return text
+    hour = int(match[2]) % _HOURS_ON_DIAL + (_HOURS_ON_DIAL if match[4][0] in "pP" else 0)
+    return f"{match[1]}{hour:02}{match[3] or ':00'}"
 
 
 def read_time(host: CommandContext, text: str) -> float:
@@ -22,7 +73,7 @@ def read_time(host: CommandContext, text: str) -> float:
 
     :raises UsageError: the text is no time, or the clocks skip it.
     """
-    text, now, zone = text.strip(), host.now().wall, host.show.zone
+    text, now, zone = _in_24_hours(text.strip()), host.now().wall, host.show.zone
     if _DURATION.fullmatch(text):
         return float(round(now) + parse_duration(text))
     try:

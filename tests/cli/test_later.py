@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli import later
-from bulletin.cli.times import read_time
+from bulletin.cli.times import read_time, split_time
 from bulletin.client import later as library
 from bulletin.core.clocks import Instant
 from bulletin.runtime.errors import UsageError
@@ -22,10 +22,44 @@ LISBON = ZoneInfo("Europe/Lisbon")
 
 
 class TimeTests(SynchronousTestCase):
-    def read(self, text):
+    def setUp(self):
         now = Instant(0.0, datetime(2027, 3, 27, 9, tzinfo=LISBON).timestamp())
-        host = SimpleNamespace(now=lambda: now, show=SimpleNamespace(zone=LISBON))
-        return datetime.fromtimestamp(read_time(host, text), LISBON).isoformat(timespec="minutes")
+        self.host = SimpleNamespace(now=lambda: now, show=SimpleNamespace(zone=LISBON))
+
+    def read(self, text):
+        return datetime.fromtimestamp(read_time(self.host, text), LISBON).isoformat(timespec="minutes")
+
+    def split(self, line):
+        at, text = split_time(self.host, *line.split(" ", 1))
+        return self.read(at)[5:16], text
+
+    def test_time_that_goes_on_in_the_next_word_is_read(self):
+        for line, time, text in (
+            ("8:00 pm Dinner", "03-27T20:00", "Dinner"),
+            ("8 p.m., Dinner\n at home", "03-27T20:00", "Dinner\n at home"),
+            ("8pm Dinner", "03-27T20:00", "Dinner"),
+            ("12:30 PM Lunch", "03-27T12:30", "Lunch"),
+            ("12:30 a. m. Cena", "03-28T00:30", "Cena"),
+            ("2027-07-01 8:00 pm Dinner", "07-01T20:00", "Dinner"),
+            ("2027-07-01T08:00 pm Dinner", "07-01T20:00", "Dinner"),
+            ("2027-07-01 08:00 Monday is off", "07-01T08:00", "Monday is off"),
+            ("10:00 Am I late?", "03-27T10:00", "Am I late?"),
+            ("10:00 pmd is down", "03-27T10:00", "pmd is down"),
+            ("10:00 3 seats are left", "03-27T10:00", "3 seats are left"),
+            ("2h Tomorrow we meet", "03-27T11:00", "Tomorrow we meet"),
+            ("2027-07-01T08:00+01:00 5 minutes to go", "07-01T08:00", "5 minutes to go"),
+        ):
+            self.assertEqual(self.split(line), (time, text), line)
+
+    def test_time_that_may_go_on_in_another_way_is_refused(self):
+        for time in (
+            *("8:00 tomorrow", "8:00 pm on Monday", "8pm next friday", "8:00 amanhã", "8:00 el lunes"),
+            *("8:00 da noite", "8:00 de la tarde", "8:00 in the evening", "20:00 pm", "2h pm"),
+            *("8:00 UTC", "8:00 pm EST", "2027-07-01T08:00 +02:00", "8:00 2027-07-01"),
+            *("1h 30m", "1h 30 minutes", "1d 8:00", "2 hours"),
+        ):
+            with self.assertRaises(UsageError, msg=time):
+                self.split(f"{time} Dinner")
 
     def test_time_is_local_unless_it_has_an_offset(self):
         for text, meant in (
@@ -183,6 +217,13 @@ class SessionTests(SessionTestCase):
         self.type(f"/unschedule {weekly['number']}", f"/reschedule {message['number']} 5h", "/scheduled")
         self.assertEqual([post["message"] for post in self.later("scheduled")], ["ligar", "oi"])
         self.assertEqual(self.board.texts(), ["pergunta", "outra resposta"])
+
+    def test_pm_belongs_to_the_time_and_the_confirmation_shows_the_text(self):
+        self.type("/later 8:00 pm Dinner", "/weekly 8 pm Supper", "/remind #1 8:00 pm", "/remind 8 pm Call")
+        waiting = self.later("scheduled")
+        self.assertEqual({datetime.fromtimestamp(post["at"]).hour for post in waiting}, {20})
+        texts = [post["message"] for post in waiting]
+        self.assertEqual((texts[:2], texts[2].count("\n"), texts[3]), (["Dinner", "Supper"], 0, "Call"))
 
     def test_saving_and_closing_a_poll(self):
         self.board.do("message", **self.bia, dst="ana", message="oi")

@@ -8,6 +8,7 @@ from bulletin.cli.arguments import NUMBER
 from bulletin.cli.chat.line_parser import OPTIONAL_TEXT, POST, TEXT, command
 from bulletin.cli.chat.session import Session
 from bulletin.cli.later import SCHEDULED_NUMBER, TIME
+from bulletin.cli.times import split_time
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_
@@ -20,6 +21,10 @@ from bulletin.i18n import UserError
 async def post_later(
     session: Session, seq: int | None, at: str, text: str, partner: str = "", *, weekly: bool = False
 ) -> None:
+    at, text = split_time(session, at, text)
+    if not text:
+        usage = session.show.usage("weekly" if weekly else "later")
+        raise UserError(N_("Type it like this: {usage}"), usage=usage)
     stream = partner or session.outbox.require_channel()
     send = session.board.send_later if partner else session.board.publish_later
     await later.schedule(session, partial(send, stream, text, reply=seq or 0), stream, at, weekly=weekly)
@@ -82,6 +87,7 @@ async def unsave(session: Session, seq: int, partner: str = "") -> None:
     "lembrar", "remind", N_("be reminded at TIME of message #NUMBER, or of a text"), POST, TIME, OPTIONAL_TEXT
 )
 async def remind(session: Session, seq: int | None, at: str, text: str | None, partner: str = "") -> None:
+    at, text = split_time(session, at, text or "")
     if seq is not None:
         await later.remind(session, await _place(session, seq, partner), seq, at, text)
     elif text:
