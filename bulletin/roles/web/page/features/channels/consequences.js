@@ -4,6 +4,7 @@
 import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
+import { unsentAfterClosing } from '../../widgets/waiting-posts.js';
 import { say } from './sentences.js';
 
 /**
@@ -80,8 +81,9 @@ export async function consequences(board, channel, settings, changes) {
   const found = await preview(board, channel, { private: values.privado, keep_days: values.guardar_dias });
   const sentences = values.privado ? sentencesAboutClosing(board, settings) : [];
   const { details, kept } = guestOffer(found.dropped_guests ?? []);
+  const unsent = values.arquivado ? unsentAfterClosing(board, [channel]).map((line) => line.textContent) : [];
   return {
-    help: [...sentences, ...sentencesAboutThePast(found)].join('\n\n'),
+    help: [...sentences, ...sentencesAboutThePast(found), ...unsent].join('\n\n'),
     details,
     answered: () =>
       changes.map((change) => (change.setting === 'privado' ? { ...change, keep_guests: kept() } : change)),

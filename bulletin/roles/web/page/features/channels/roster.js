@@ -19,6 +19,7 @@ import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js'
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
+import { unsentAfterLeaving } from '../../widgets/waiting-posts.js';
 import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
 import { removeFromSpace, rosterTitle, staffWarning } from '../../widgets/space-buttons.js';
 import { say as sayOfModeration } from '../person/moderation.js';
@@ -286,7 +287,7 @@ export class Roster {
     question({
       title: say('leaveQuestion', { name: rosterTitle(board, channel) }),
       help: isLastOwner ? say('lastOwnerHelp') : space ? sayOfChannels('leaveSpaceHelp') : say('leaveHelp'),
-      details: details.flat(),
+      details: [...details.flat(), ...unsentAfterLeaving(board, channel)],
       button: say('leaveChannel'),
       isDestructive: true,
       send: () => this.#set(channel, 'papel', board.user, null),

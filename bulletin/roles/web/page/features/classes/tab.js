@@ -7,6 +7,7 @@ import { dateFormatter, language } from '../../basics/locale.js';
 import { size } from '../../model/files.js';
 import { hasClasses } from '../../model/names/teachers.js';
 import { signsOfUse } from '../../model/signs-of-use.js';
+import { unsentAfterClosing } from '../../widgets/waiting-posts.js';
 import { askToChangeTicked, preview } from './batch.js';
 import { ClassList } from './list.js';
 import { say } from './sentences.js';
@@ -27,7 +28,7 @@ const contentsOf = ({ last_post_at: time, posts = 0, file_bytes: bytes }) => [
  * @param {Change} change
  */
 function askToChange(list, change) {
-  const { user } = list.admin;
+  const { user, account } = list.admin;
   /** @type {(space: Replies.Space) => ('noTeacher' | 'renamed' | 'recent')[]} */
   const doubtsOf = (space) => {
     if (change !== 'reopen') return signsOfUse(space, Date.now() / 1000);
@@ -42,10 +43,11 @@ function askToChange(list, change) {
     ...doubtsOf(space).map((doubt) => element('strong', {}, `! ${say(doubt)}`)),
     element('small', { className: 'muted' }, contentsOf(space)),
   ]);
+  const unsent = change === 'reopen' ? [] : unsentAfterClosing(account.board, spaces.map(({ name }) => name));
   const texts = {
     title: say(`${change}Question`, { count: spaces.length }),
     help: say(`${change}Help`),
-    details: [...(count ? [element('p', { className: 'caution' }, caution)] : []), rows],
+    details: [...(count ? [element('p', { className: 'caution' }, caution)] : []), ...unsent, rows],
     button: say(change),
     done: (/** @type {number} */ changed) => say(`${change}Done`, { count: changed }),
     isDestructive: change === 'trash',

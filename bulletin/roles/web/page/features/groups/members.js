@@ -9,6 +9,7 @@ import { say as sayOfNames } from '../../model/names/sentences.js';
 import { panel, showBeside } from '../../widgets/panel.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
+import { unsentAfterLeaving } from '../../widgets/waiting-posts.js';
 import { say } from './sentences.js';
 
 export class GroupMembers {
@@ -63,6 +64,6 @@ export class GroupMembers {
       await this.reload();
     };
     question({ title: say('leaveQuestion'), help: say('leaveHelp'), button: say('leave'), send,
-      isDestructive: true });
+      details: unsentAfterLeaving(this.board, channel), isDestructive: true });
   }
 }

@@ -8,6 +8,7 @@ import { fetchSpaces } from '../../state/space-requests.js';
 import { actionRow } from '../../widgets/action-row.js';
 import { noTeacherWarning } from '../../widgets/last-teacher.js';
 import { question } from '../../widgets/question.js';
+import { unsentAfterClosing } from '../../widgets/waiting-posts.js';
 import { inSpaceOrder } from '../sidebar/channel-groups.js';
 import { askToTrash } from '../trash/open.js';
 import { askForSpaceChannel } from './create.js';
@@ -44,7 +45,8 @@ export function settingsTab(view) {
   const term = actionRow('archive-space', say('endOfTerm'), () => {
     if (view.settings.arquivado) return view.attempt(reopen);
     const title = say('archiveQuestion', { name: view.title() });
-    question({ title, help: say('archiveHelp'), button: say('archive'), send: () => set('arquivado', true) });
+    question({ title, help: say('archiveHelp'), details: unsentAfterClosing(board, [space]),
+      button: say('archive'), send: () => set('arquivado', true) });
   });
   const trash = actionRow('trash-space', say('delete'), () =>
     askToTrash(board, space, () => view.dialog.close()));

@@ -12,6 +12,7 @@ import { noTeacherWarning } from '../../widgets/last-teacher.js';
 import { panel } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { unsentAfterClosing } from '../../widgets/waiting-posts.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
@@ -46,7 +47,8 @@ export function confirmTrashing(board, channel, done) {
     toast(say('moved'));
   };
   const title = say(isSpace ? 'spaceQuestion' : 'channelQuestion', { name });
-  question({ title, help: say('trashHelp'), button: say('move'), send, isDestructive: true });
+  question({ title, help: say('trashHelp'), details: unsentAfterClosing(board, [channel]), button: say('move'),
+    send, isDestructive: true });
 }
 
 async function readTrash() {
