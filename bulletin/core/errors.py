@@ -496,6 +496,12 @@ class Reason(Enum):
         "salvas_demais",
         N_("You have reached the limit of 1,000 saved posts. Remove one first."),
     )
+    AMBIGUOUS_SAVED = (
+        "salva_ambigua",
+        N_(
+            "You have saved several messages with this number to erased people. Remove one in the web UI's list."
+        ),
+    )
     TOO_MANY_SCHEDULED = (
         "agendadas_demais",
         N_("You have reached the limit of 100 scheduled posts and reminders, or 256 KiB. Cancel one first."),

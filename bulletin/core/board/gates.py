@@ -180,3 +180,10 @@ class Gate:
     """On an invite-only board, a member can't revoke another's webhook in a channel without an owner."""
     REMOVAL_ENDS_SUSPENDED_LINKS: Final = 16
     """Removing or demoting a user revokes the join links of their archived and trashed spaces."""
+
+    REMINDERS_KEEP_LINKS: Final = 16
+    """Editing the text of a post's reminder keeps its link."""
+    UNSAVE_BY_NUMBER: Final = 16
+    """Of the saved messages to erased people that share a ``seq``, one is removed by its number, never all."""
+    LATER_KEEPS_WAITING: Final = 16
+    """A scheduled reply can keep its question waiting."""

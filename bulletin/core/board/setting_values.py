@@ -209,6 +209,8 @@ class WaitingPost(NamedTuple):
     :param problem: the wire name of the reason, or else the error code, for which it was last not sent.
     :param is_untold: whether its author has yet to get a note about that.
     :param skipped: the last time that a weekly post has skipped, or 0.
+    :param keeps_waiting: whether a reply keeps its question in the queue. If not it is None, so that the row has
+        the form that level 26 knows.
     """
 
     inbox: bool
@@ -225,6 +227,7 @@ class WaitingPost(NamedTuple):
     is_stopped: bool = False
     is_untold: bool = False
     skipped: float = 0.0
+    keeps_waiting: bool | None = None
 
     @property
     def size(self) -> int:

@@ -65,6 +65,8 @@ class ScheduledPost:
     :param is_stopped: whether it waits for its author to edit, send or cancel it.
     :param problem: the name of the error or the reason for which it stopped, or skipped its last week.
     :param explanation: that problem as a sentence.
+    :param keeps_waiting: whether it is a reply after which its question keeps waiting.
+    :param delay: a sentence that says why the board holds it back, or empty.
     """
 
     number: Annotated[int, _NUMBER]
@@ -80,6 +82,8 @@ class ScheduledPost:
     is_stopped: Annotated[bool, Field("stopped", FLAG, default=False)] = False
     problem: Annotated[str, Field("problem", string, "")] = ""
     explanation: Annotated[str, Field("explanation", string, "")] = ""
+    keeps_waiting: Annotated[bool, Field("keep_waiting", FLAG, default=False)] = False
+    delay: Annotated[str, Field("delay", string, "")] = ""
 
 
 @value

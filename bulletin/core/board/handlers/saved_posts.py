@@ -6,6 +6,7 @@ from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, anybody
 from bulletin.core.board.commands import Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.scheduling import cancel, check_may_wait, check_time, require_login
 from bulletin.core.board.model import post_key, split_post_key
 from bulletin.core.board.results import AtPost
@@ -25,12 +26,14 @@ class SavedPost(Payload):
 
     :param inbox: whether the post is a private message.
     :param due: the time of a reminder. Its text is the command's, followed by the findings' ``copy``.
+    :param number: that of the saved item to remove, or 0 for whichever has this post.
     """
 
     inbox: bool
     seq: int
     due: float | None = None
     language: str = ""
+    number: int = 0
 
 
 def _reminder_key(board: BoardState, user: str, post: str) -> str:
@@ -85,11 +88,17 @@ def _unsave(board: BoardState, actor: Actor, command: Command, saved: SavedPost)
     require_login(actor)
     own = board.settings.get_all(SAVED, actor.user)
     candidates = sorted(own) if command.target == ERASED_NAME else [post_key(command.target, saved.seq)]
-    for post in candidates:
-        if shown_place(board, post) == (command.target, saved.seq):
-            board.settings.discard(SAVED, actor.user, post)
-            if reminder := _reminder_key(board, actor.user, post):
-                cancel(board, actor, reminder)
+    posts = [
+        post
+        for post in candidates
+        if shown_place(board, post) == (command.target, saved.seq) and saved.number in (0, own.get(post))
+    ]
+    if len(posts) > 1 and actor.revision >= Gate.UNSAVE_BY_NUMBER:
+        raise Refusal(Code.INVALID_FIELD, "numero", Reason.AMBIGUOUS_SAVED)
+    for post in posts:
+        board.settings.discard(SAVED, actor.user, post)
+        if reminder := _reminder_key(board, actor.user, post):
+            cancel(board, actor, reminder)
     return AtPost(saved.seq)
 
 

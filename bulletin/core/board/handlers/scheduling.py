@@ -10,6 +10,7 @@ sent is *stopped*: it stays stored with its problem, and another command tells i
 A post to oneself is a *reminder*. It mentions its author, which tells it from a typed note.
 """
 
+import re
 from typing import Any, Final
 
 import attrs
@@ -19,8 +20,10 @@ from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, anybody, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.dates import is_date_doubtful
 from bulletin.core.board.handlers.posts import PUBLISH, SEND, PostExtras, attach_files, check_new_post
+from bulletin.core.board.handlers.threads import keep_waiting_after_reply
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.setting_values import WaitingPost
@@ -35,6 +38,8 @@ POSTS_PER_USER_MAX: Final = 100
 BYTES_PER_USER_MAX: Final = 256 * KIB
 BOARD_BYTES_MAX: Final = 64 * MIB
 WAIT_SECONDS_MAX: Final = 366 * 86_400.0
+
+_ENDS_WITH_LINK: Final = re.compile(r"#[^\s#]+/[0-9]+\Z")
 
 
 def require_login(actor: Actor) -> None:
@@ -86,11 +91,13 @@ def _check_sendable(board: BoardState, author: Actor, command: Command, post: Wa
 def _send(board: BoardState, author: Actor, command: Command, post: WaitingPost) -> Post:
     """Add a post that has passed `_check_sendable`.
 
-    Change the stored one first: the feed ignores the rows of a command that begins with a post's.
+    Change all settings first: the feed ignores the rows of a command that begins with a post's.
     """
     ordinary, extras = _as_ordinary(command, author.user, post)
     if post.stream == author.user:
         return _remind(board, author, ordinary, extras)
+    if post.keeps_waiting and not post.inbox:
+        keep_waiting_after_reply(board, author, ordinary)
     sent = (SEND if post.inbox else PUBLISH).handler(board, author, ordinary, extras)
     assert isinstance(sent, Post)
     return sent
@@ -155,11 +162,13 @@ class NewWaitingPost(Payload):
     language: str = ""
     reply: int = 0
     files: tuple[list[Any], ...] | list[list[Any]] = ()
+    keeps_waiting: bool = False
 
     def stored(self, actor: Actor, command: Command) -> WaitingPost:
         return WaitingPost(
             self.inbox, command.target, command.message, self.due, actor.clock,
             self.weekly, self.language, self.reply, list(self.files),
+            keeps_waiting=self.keeps_waiting or None,
         )  # fmt: skip
 
 
@@ -200,6 +209,17 @@ def _resumed(post: WaitingPost, actor: Actor, due: float) -> WaitingPost:
     )
 
 
+def _edited_text(old: WaitingPost, actor: Actor, text: str) -> str:
+    """Return the text that an edit leaves. A post's reminder keeps the line with its link, as its last."""
+    link = old.text.rpartition("\n")[2]
+    if (
+        not (text and old.about and _ENDS_WITH_LINK.search(link))
+        or actor.revision < Gate.REMINDERS_KEEP_LINKS
+    ):
+        return text or old.text
+    return "\n".join([*(line for line in text.split("\n") if line != link), link])
+
+
 def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingPostChange) -> WaitingPost:
     """Return the edited post. It resumes unless its time is past."""
     old = _own_post(board, actor, change.number)
@@ -208,7 +228,7 @@ def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingP
     if is_weekly and not weekly:
         raise Refusal(Code.INVALID_FIELD, "quando" if change.due is None else "fuso_horario", Reason.MISSING)
     new = old._replace(
-        text=command.message or old.text,
+        text=_edited_text(old, actor, command.message),
         due=old.due if change.due is None else change.due,
         version=actor.clock,
         weekly=weekly if is_weekly else "",

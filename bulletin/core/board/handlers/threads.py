@@ -159,7 +159,7 @@ FOLLOW: Final = CommandRule(
 )  # fmt: skip
 
 
-def _may_resolve(settings: BoardSettings, actor: Actor, command: Command, _mark: ThreadFlag) -> bool:
+def _may_resolve(settings: BoardSettings, actor: Actor, command: Command, _mark: object = None) -> bool:
     is_author = actor.user == actor.findings.author != ""
     return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
 
@@ -244,6 +244,17 @@ KEEP_WAITING: Final = CommandRule(
     applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
     live=lambda *_: Live.ROOT,
 )  # fmt: skip
+
+
+def keep_waiting_after_reply(board: BoardState, actor: Actor, reply: Command) -> None:
+    """Keep a question in the queue despite the channel's next post, if that post's author may do so.
+
+    This carries out an earlier choice, so it doesn't reopen a question that was resolved since.
+    """
+    settings, channel, root = board.settings, reply.target, actor.findings.thread
+    is_open = root > settings.posts.purged_seq(channel) and not settings.posts.is_resolved(channel, root)
+    if is_open and _may_resolve(settings, actor, reply) and has_room_for(settings, actor.user):
+        settings.set(WAITING, channel, str(root), board.last_seq(channel) + 1)
 
 
 def _mark_unread(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> AtPost:

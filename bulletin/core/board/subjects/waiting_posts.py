@@ -3,7 +3,7 @@
 from bisect import bisect_left, insort
 from collections import Counter
 from collections.abc import Iterator
-from typing import Final
+from typing import Any, Final
 
 from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import SCHEDULED
@@ -35,6 +35,12 @@ class WaitingPosts:
         """Like `all`, for one channel or recipient."""
         posts = self._store.by_subject(SCHEDULED)
         return [(user, key, posts[user][key]) for user, key in sorted(self.by_stream[stream])]
+
+    def attachment(self, user: str, file_id: str) -> list[Any] | None:
+        """Return a file's entry in one of a user's posts, or None if they have none with that file."""
+        own = self._store.get_all(SCHEDULED, user)
+        posts = (own[key] for author, key in self.by_file[file_id] if author == user)
+        return next((file for post in posts for file in post.files if file[0] == file_id), None)
 
     def due_between(self, start: float, end: float) -> Iterator[tuple[str, str]]:
         """Yield the author and the key of each post that is due in this period, the earliest first."""

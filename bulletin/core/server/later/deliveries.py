@@ -8,25 +8,26 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import NO_FINDINGS, Findings
 from bulletin.core.board.gates import REVISION_OF_LEVEL
-from bulletin.core.board.handlers.dates import DAY, GAP_SECONDS
+from bulletin.core.board.handlers.dates import DAY, GAP_SECONDS, is_date_doubtful
 from bulletin.core.board.handlers.scheduling import DELIVER, REPORT_UNSENT, Delivery, UnsentPosts
 from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import SCHEDULED, TRUSTED_DATE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
-from bulletin.core.errors import Refusal
+from bulletin.core.errors import N_, Refusal
 from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.notifications.weekly import next_time
 from bulletin.core.operations.replies import Noted, Result
-from bulletin.core.server.dates import stable_time
+from bulletin.core.server import dates
 from bulletin.core.server.later.notes import Translator, unsent_note
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.writing.post_inspection import find_replied_thread
+from bulletin.core.server.writing.post_inspection import find_asker, find_replied_thread
 
 LATE_SECONDS: Final = 3600.0
 """A post that is later than this is not sent. A reminder is, however late."""
@@ -43,10 +44,32 @@ async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPo
     if post.inbox:
         return NO_FINDINGS
     found = await find_replied_thread(request, board, post.stream, post.reply) if post.reply else NO_FINDINGS
+    if post.keeps_waiting and found.thread:
+        found = attrs.evolve(found, author=await find_asker(request, post.stream, found.thread))
     if "@" not in post.text:
         return found
     mentions = find_mentions(post.text, board.names, REVISION_OF_LEVEL[board.level])
     return attrs.evolve(found, mentions=mentions.stored, mentions_all=mentions.everyone)
+
+
+def _follows_gap(settings: BoardSettings, time: float) -> bool:
+    """Return whether the date may be wrong. Its record is renewed once the clock has proved stable."""
+    recorded = settings.get(TRUSTED_DATE)
+    return recorded is not None and time - recorded.time > GAP_SECONDS
+
+
+def describe_delay(settings: BoardSettings, post: WaitingPost, time: float) -> str:
+    """Return the English sentence that says why a post is not sent at its time, or "" if nothing holds it."""
+    if post.is_stopped:
+        return ""
+    if is_date_doubtful(settings, time):
+        return N_(
+            "This waits until whoever runs the board confirms today's date, because it was off for months."
+        )
+    is_held = _follows_gap(settings, time) and post.due < time + dates.CLOCK_STABLE_SECONDS
+    if is_held or post.due < time - LATE_SECONDS:
+        return N_("This waits up to ten minutes while the board checks its clock after a break.")
+    return ""
 
 
 class Deliveries:
@@ -73,11 +96,10 @@ class Deliveries:
         if not replica.log.is_leader or len(self._busy) >= AUTHORS_MAX or now.monotonic < self._retry_at:
             return None
         settings, time = replica.board.settings, self._time.read(now)
-        recorded = settings.get(TRUSTED_DATE)
-        if recorded is not None and time - recorded.time > GAP_SECONDS:
-            return None  # The date may be wrong. The record is renewed once the clock has proved stable.
+        if _follows_gap(settings, time):
+            return None
         # A clock that has just started or jumped may be wrong too, so nothing is overdue yet.
-        start = time - LATE_SECONDS if stable_time(self._time, now) is None else -inf
+        start = time - LATE_SECONDS if dates.stable_time(self._time, now) is None else -inf
         for user, key in settings.waiting.due_between(start, time):
             if user not in self._busy:
                 return user, key
@@ -104,12 +126,18 @@ class Deliveries:
                 self._busy.remove(user)
         return Noted()
 
+    def _allowed_lateness(self, now: Instant) -> float:
+        """Return how many seconds late a post may be. The wait for a stable clock doesn't count against it."""
+        waited = now.monotonic - self._time.jumped_at
+        # The date's record and the backlog take a while after that wait.
+        return LATE_SECONDS + (waited if waited < 2 * dates.CLOCK_STABLE_SECONDS else 0.0)
+
     def _delivery(self, user: str, key: str, post: WaitingPost) -> Draft:
         now = self._requests.now()
-        time = self._time.read(now)
+        time, allowed = self._time.read(now), self._allowed_lateness(now)
         # A day's margin keeps a change of the zone's rules from repeating this week's post.
-        next_due = next_time(post.weekly, max(time - LATE_SECONDS, post.due + DAY)) if post.weekly else 0.0
-        is_late = post.stream != user and post.due < (stable_time(self._time, now) or -inf) - LATE_SECONDS
+        next_due = next_time(post.weekly, max(time - allowed, post.due + DAY)) if post.weekly else 0.0
+        is_late = post.stream != user and post.due < (dates.stable_time(self._time, now) or -inf) - allowed
         return DELIVER.draft(user, Delivery(int(key), post.version, next_due, is_late))
 
     def _report(self, board: StateMachine, user: str) -> Draft:

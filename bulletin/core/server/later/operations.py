@@ -23,7 +23,7 @@ from bulletin.core.operations.later import ListSaved, ShowLater
 from bulletin.core.operations.later_replies import Later, SavedItem, SavedPage, ScheduledPost
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.features import Features, RequestContext
-from bulletin.core.server.later.deliveries import inspect_waiting
+from bulletin.core.server.later.deliveries import describe_delay, inspect_waiting
 from bulletin.core.server.later.notes import Translator, refusal_of, reminder_of
 from bulletin.core.server.reading.erased_conversation import mask_receiver
 from bulletin.core.server.reading.read_access import forbidden
@@ -58,15 +58,16 @@ class LaterOperations:
     async def _show_later(self, context: RequestContext, query: ShowLater) -> Later:
         board, user = context.board, await _owner(context, query)
         waiting = board.settings.get_all(SCHEDULED, user)
-        posts = (self._describe(board, user, key, post, query.language) for key, post in waiting.items())
+        posts = (self._describe(context, key, post, query.language) for key, post in waiting.items())
         return Later(
             tuple(sorted(posts, key=lambda post: (post.at, post.number))),
             tuple(_item(board, user, key) for key in _saved_keys(board, user)),
         )
 
-    def _describe(
-        self, board: StateMachine, user: str, key: str, post: WaitingPost, language: str
-    ) -> ScheduledPost:
+    def _describe(self, context: RequestContext, key: str, post: WaitingPost, language: str) -> ScheduledPost:
+        board, user = context.board, context.request.user
+        translate = self._translator(language or post.language)
+        delay = describe_delay(board.settings, post, context.time())
         described = ScheduledPost(
             int(key),
             "" if post.inbox else post.stream,
@@ -79,6 +80,8 @@ class LaterOperations:
             tuple(Attachment(*file) for file in post.files),
             _item(board, user, post.about) if post.about else None,
             post.is_stopped,
+            keeps_waiting=bool(post.keeps_waiting),
+            delay=delay and translate(delay),
         )
         if not post.problem:
             return described
@@ -86,7 +89,7 @@ class LaterOperations:
         return attrs.evolve(
             described,
             problem=(refusal.reason or refusal.code).name.lower(),
-            explanation=refusal.translated(self._translator(language or post.language)),
+            explanation=refusal.translated(translate),
         )
 
 

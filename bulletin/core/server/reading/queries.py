@@ -38,7 +38,7 @@ from bulletin.core.board.model import StreamHead, StreamKind, post_key
 from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.reading.search import CLOSE_CHANNELS_MAX, SearchQuery
 from bulletin.core.board.setting_rules import Key, Reader, Scope
-from bulletin.core.board.setting_values import AuditEntry
+from bulletin.core.board.setting_values import AuditEntry, StoredFile
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
@@ -205,10 +205,22 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
 
 @resolves(Download, Askers.MEMBERS_AND_GUESTS)
 def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
-    """Return the query for a file's pieces, if the user may read its post or reviews a report of it."""
+    """Return the query for a file's pieces, if the user may read its post or has scheduled it."""
     stored = board.settings.get(FILE, download.file)
-    if stored is None or not stored.stream:
+    if stored is None or not (
+        stored.stream or board.settings.waiting.attachment(request.user, download.file)
+    ):
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
+    if stored.stream:
+        _check_attachment_readable(board, request, stored)
+    if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
+        return FileRead(stored.name, stored.type, stored.size, (), more=False)
+    stream = file_stream_name(download.file)
+    return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
+
+
+def _check_attachment_readable(board: StateMachine, request: Request, stored: StoredFile) -> None:
+    """Refuse a user who neither may read a file's post nor reviews a report of it."""
     reports = board.settings.reports.open_and_kept(*stored.post)
     is_reviewer = bool(Reviewers(board.settings, request.time).visible_to(request.user, reports))
     if stored.is_held and not is_reviewer:
@@ -222,10 +234,6 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
     is_operator = request.auth_method is AuthMethod.ADMINISTRATOR  # who exports a user's attachments
     if not (is_sender or is_operator or is_reviewer) and not _may_read(board, request, kind, stored.stream):
         raise forbidden(request)
-    if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
-        return FileRead(stored.name, stored.type, stored.size, (), more=False)
-    stream = file_stream_name(download.file)
-    return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
 
 
 def _list_bytes_max(request: Request) -> int:

@@ -163,6 +163,12 @@ async def find_replied_thread(request: Request, board: StateMachine, channel: st
     return found
 
 
+async def find_asker(request: Request, channel: str, root: int) -> str:
+    """Return the user who began a thread under their name, or "" if there is none."""
+    post = await _read_post(request, StreamKind.CHANNEL, channel, root, ReadLevel.LOCAL)
+    return "" if post is None or post.auth in (AuthMethod.WEBHOOK, AuthMethod.ANONYMOUS) else post.user
+
+
 async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings:
     """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
     request, board, time = context.request, context.board, context.time()

@@ -46,6 +46,20 @@ class SavedTests(LaterCase):
         self.done("save", **self.ana, dst=ERASED_NAME, seq=1, remove=True)
         self.assertEqual(self.saved(self.ana), [])
 
+    def test_editing_a_reminders_note_keeps_its_link_once(self):
+        post = HERE | {"seq": self.say("prova")}
+        number = self.done("remind", **self.bia, **post, at=self.now + HOUR, message="Ler")["number"]
+        link = "Reminder: #sala/1"
+        for sent, stored in (
+            ("Estudar", f"Estudar\n{link}"),
+            (link, link),
+            (f"Rever\n{link}", f"Rever\n{link}"),
+            (f"{link}\nAmanhã", f"Amanhã\n{link}"),
+            ("Ver #sala/12", f"Ver #sala/12\n{link}"),
+        ):
+            self.done("reschedule", **self.bia, number=number, message=sent)
+            self.assertEqual([each["message"] for each in self.waiting(self.bia)], [stored])
+
     def test_waiting_reminders_lose_an_erased_partners_name(self):
         self.say("oi", dst="bia")
         self.done("message", **self.bia, dst="ana", message="oi")

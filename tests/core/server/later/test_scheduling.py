@@ -266,6 +266,17 @@ class IntruderTests(LaterCase):
 
 
 class FileTests(LaterCase):
+    def test_only_its_author_opens_a_waiting_file_and_only_until_she_removes_it(self):
+        self.done("upload", **self.bia, file=PLAN, size=3, part=1, data="YWJj")
+        number = self.schedule(self.bia, files=[{"id": PLAN, "name": "a.txt", "type": "text/plain"}])
+        file = self.done("download", **self.bia, file=PLAN)
+        self.assertEqual((file["nome"], file["tipo"], file["partes"]), ("a.txt", "text/plain", ["YWJj"]))
+        for other in self.ana, {"user": "caio"}:
+            self.refused("arquivo_inexistente", "download", **other, file=PLAN)
+        self.assertIn("erro", self.ask("download", user="bia", file=PLAN))
+        self.done("reschedule", **self.bia, number=number, files=[])
+        self.refused("arquivo_inexistente", "download", **self.bia, file=PLAN)
+
     def test_waiting_file_outlasts_retention_eviction_and_cancelling_until_its_post_is_cancelled(self):
         numbers = []
         for file in PHOTO, PLAN:
@@ -302,6 +313,19 @@ class DateTests(LaterCase):
         self.skip_to(first + 2 * WEEK + 60)
         self.assertEqual((len(self.posts()), len(self.notes(self.bia))), (1, 1))
 
+    def test_wait_after_days_off_is_explained_and_makes_no_post_too_late(self):
+        self.patch(dates, "CLOCK_STABLE_SECONDS", 600.0)
+        start = round(self.now) + 13 * DAY
+        for text, minutes in ("tarde", -65), ("a tempo", -55), ("amanhã", 24 * 60):
+            self.schedule(self.bia, text, at=start + 60 * minutes)
+        self.schedule(self.ana, "semanal", at=start - WEEK - 54 * 60, **WEEKLY)
+        self.skip_to(start)
+        self.assertEqual(["delay" in post for post in self.waiting(self.bia)], [True, True, False])
+        self.cluster.run(620)
+        self.assertCountEqual(self.posts(), ["a tempo", "semanal"])
+        left = [(post.get("problem"), "delay" in post) for post in self.waiting(self.bia)]
+        self.assertEqual(left, [("too_late", False), (None, False)])
+
     def test_wrong_date_that_is_soon_corrected_sends_and_stops_nothing(self):
         self.patch(dates, "CLOCK_STABLE_SECONDS", 600.0)
         real = self.now
@@ -311,7 +335,9 @@ class DateTests(LaterCase):
         before = self.waiting(self.bia)
         for ahead in 2 * DAY, 30 * DAY + 60:
             self.skip_to(real + ahead)
-        self.assertEqual(self.waiting(self.bia), before)
+        after = self.waiting(self.bia)
+        self.assertTrue(all(post.pop("delay") for post in after))
+        self.assertEqual(after, before)
 
     def test_series_returns_when_a_lasting_wrong_date_is_corrected(self):
         first = round(self.now) + DAY
