@@ -9,6 +9,7 @@ from zoneinfo import ZoneInfo
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import BrowserCase
+from tests.browser.relay import Relay
 from tests.equipment.torture.forked import run
 
 PASSWORD = "segredo1"
@@ -17,6 +18,7 @@ ZONE = "Europe/Berlin"
 FIRST, PROBLEM, WAITING = "[data-key='post 1']", "#question .error", "#scheduled-posts li"
 SET_TIME = """const field = document.querySelector('#question [type=datetime-local]');
     field.value = arguments[0]; field.dispatchEvent(new Event('input', {bubbles: true}))"""
+FETCH_TEXT = "return fetch(arguments[0].href).then((response) => response.text())"
 HOLD_FIRST_SAVED_REPLY = """
     const original = window.fetch;
     window.fetch = async (url, ...rest) => {
@@ -54,8 +56,9 @@ class LaterTests(BrowserCase):
         states = self.act("ana", "unread", final=True)["conversations"]
         return {state["name"] for state in states if state.get("ranges") or state.get("marked")}
 
-    def ana(self, path="/#geral"):
+    def ana(self, path="/#geral", page=None):
         ana = self.person("ana", language="en", size=PHONE)
+        ana.page = page or self.page
         ana.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": ZONE})
         ana.log_in_with_password(PASSWORD, path)
         return ana
@@ -295,6 +298,94 @@ class LaterTests(BrowserCase):
         ana.find("#question [name=inAnHour]").click()
         self.confirm(ana)
         ana.expect_value("#ask-title").to_equal("")
+
+    def reminders(self):
+        return [(entry["at"], entry["message"]) for entry in self.scheduled()]
+
+    def test_a_reminder_keeps_its_note_and_link_through_edits_unsaving_and_an_outage(self):
+        relay = Relay(self.page)
+        self.addCleanup(relay.stop)
+        ana = self.ana(page=relay)
+        ana.press_action(ana.find(FIRST), "remind")
+        ana.find("#question textarea").send_keys("Write it")
+        self.check_screen(ana, "remind-with-note")
+        self.confirm(ana)
+        ana.find(f"{FIRST} .saved")
+        [(at, message)] = self.reminders()
+        for action, left in ("unsave", []), ("savePost", [(at, message)]):
+            ana.press_action(ana.find(FIRST), action)
+            ana.expect(self.reminders).to_equal(left)
+
+        self.go(ana, "#@")
+        ana.find("#home button.scheduled").click()
+        ana.find(f"#scheduled-{self.scheduled()[0]['number']}")  # The restored one has a new number.
+        ana.find(f"{WAITING} [name=edit]").click()
+        ana.expect_value("#question textarea").to_equal("Write it")
+        ana.find("#question textarea").send_keys(" today")
+        self.confirm(ana)
+        edited = [(at, message.replace("Write it", "Write it today"))]
+        self.assertEqual(self.reminders(), edited)
+        ana.expect_text(f"{WAITING} .waiting-text").to_equal("Write it today")
+        ana.press(Keys.ESCAPE)
+
+        ana.find("#home button.saved").click()  # loads the list's script
+        ana.find("#saved-posts .due")
+        ana.press(Keys.ESCAPE)
+        relay.cut()
+        ana.find("#home button.saved").click()
+        ana.find("#saved-posts [name=retry]")
+        self.check_screen(ana, "saved-offline")
+        relay.restore()
+        ana.find("#saved-posts [name=unsave]").click()
+        ana.expect_text("#saved-posts .gone").to_contain("reminder")
+        self.check_screen(ana, "saved-removed-with-reminder")
+        ana.find("#saved-posts [name=savePost]").click()
+        ana.find("#saved-posts .due")
+        self.assertEqual(self.reminders(), edited)
+
+    def test_a_waiting_reply_keeps_its_choices_and_is_corrected_once_it_has_gone_out(self):
+        self.act("ana", "channel", channel="ajuda", threads=True)
+        self.page.write("publish", user="caio", channel="ajuda", message="Why?")
+        ana = self.ana("/#ajuda/1/replies")
+        ana.find("#keep-waiting").click()
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in "plan.txt", "wrong.txt":
+            (folder / name).write_text(f"This is {name}")
+            ana.find_all("#files")[0].send_keys(str(folder / name))
+        ana.find("#text").send_keys("I will ask")
+        ana.find("#send-later").click()
+        self.confirm(ana)
+        ana.find("#composer .scheduled").click()
+        link = ana.find(f"{WAITING} .waiting-files a")
+        self.assertEqual(ana.run(FETCH_TEXT, link), "This is plan.txt")
+        self.check_screen(ana, "scheduled-with-files")
+        ana.find(f"{WAITING} [name=edit]").click()
+        ana.find("#question label:nth-of-type(3) [name=file]").click()
+        self.check_screen(ana, "edit-with-files")
+        self.confirm(ana)
+        ana.expect_text(f"{WAITING} .waiting-files").to_equal("plan.txt")
+
+        ana.find(f"{WAITING} [name=edit]").click()
+        ana.find("#question textarea").send_keys(" Caio")
+        self.act("ana", "send_scheduled", number=self.scheduled()[0]["number"])
+        ana.confirm()
+        ana.expect_text("#question h2").to_equal("Already sent")
+        self.check_screen(ana, "already-sent")
+        self.confirm(ana)
+        reply = self.act("ana", "history", channel="ajuda")["messages"][-1]
+        self.assertRegex(reply["message"], r"^I will ask Caio\nplan.txt \S+$")
+
+    def test_leaving_a_group_warns_of_its_waiting_posts(self):
+        self.page.write("login", user="caio", password=PASSWORD)
+        group = self.act("ana", "group", members=["bia", "caio"])["channel"]
+        for channel in group, "geral":
+            self.act("ana", "schedule", channel=channel, message="Hello", at=time.time() + 9000)
+        ana = self.ana(f"/#{group}")
+        ana.find("#composer .scheduled")
+        ana.find("#group-open").click()
+        ana.find("#group-leave").click()
+        ana.expect_text("#unsent-posts").to_contain("1 scheduled post ")
+        self.check_screen(ana, "leave-with-scheduled")
 
     def test_only_its_author_closes_and_reopens_a_poll(self):
         for user in ("bia", "ana"):

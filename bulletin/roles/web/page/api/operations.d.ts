@@ -1653,6 +1653,8 @@ declare namespace Replies {
     stopped?: boolean;
     problem?: string;
     explanation?: string;
+    keep_waiting?: boolean;
+    delay?: string;
   }
   interface SeenBy {
     seen: number;
@@ -2286,6 +2288,7 @@ type ErrorReason =
   | 'enquete_encerrada'
   | 'enquete'
   | 'salvas_demais'
+  | 'salva_ambigua'
   | 'agendadas_demais'
   | 'agenda_lotada'
   | 'nao_agendada'

@@ -8,12 +8,12 @@ import { withVotes } from './votes.js';
  * @typedef {object} PostChange An entry of the outbox that concerns an existing post.
  * @property {string} id
  * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve' | 'accept' | 'keep_waiting'
- *   | 'mark_thread_unread' | 'save' | 'close_poll'} operation
+ *   | 'mark_thread_unread' | 'save' | 'remind' | 'close_poll'} operation
  * @property {Post['accepted_by']} [role] In which the user accepts an answer.
  * @property {number} [markedRoot] The thread that `mark_thread_unread` concerns.
  * @property {Target} target
  * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[], seq?: number,
- *   reopen?: boolean}} fields
+ *   reopen?: boolean, at?: number, language?: string}} fields
  *   The request's other fields. The target of `accept` is the question, and `seq` is the answer.
  */
 

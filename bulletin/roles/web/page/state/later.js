@@ -1,5 +1,5 @@
 // @ts-check
-// Keeps the store's `saved` and `scheduled` current. A user who has neither causes no request.
+// Keeps the store's `saved`, `savedItems` and `scheduled` current. A user who has none causes no request.
 
 import { ignoreRefusal, insist, read } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
@@ -15,6 +15,12 @@ export const destinationOf = ({ channel, dst }) => (channel ? `#${channel}` : `@
 export const savedKey = (post) => post.seq + destinationOf(post);
 
 /**
+ * All erased recipients have one name, so only the item's number tells their messages apart.
+ * @type {(store: Store, item: Replies.SavedItem) => string}
+ */
+export const itemKey = (store, item) => (store.isErased(destinationOf(item)) ? `${item.number}` : savedKey(item));
+
+/**
  * Returns the keys of the saved posts, as they will be after the user's changes.
  * @type {(store: Store, changes: PostChange[]) => Set<string>}
  */
@@ -25,13 +31,18 @@ export function savedAfter({ saved }, changes) {
   return result;
 }
 
+/** @param {Store} store Makes one attempt. */
+export async function readLater(store) {
+  const { saved, scheduled } = await read('later', { language });
+  Object.assign(store, { saved: new Set(saved.map((item) => itemKey(store, item))), savedItems: saved, scheduled });
+  for (const key of store.saved) store.reminders.delete(key);
+  for (const entry of scheduled) if (entry.about) store.reminders.set(itemKey(store, entry.about), entry);
+  store.signal({ event: 'later' });
+}
+
 /** @param {Store} store */
 export function keepLaterCurrent(store) {
-  const reload = coalesced(async () => {
-    const { saved, scheduled } = await insist(() => read('later', { language }));
-    Object.assign(store, { saved: new Set(saved.map(savedKey)), scheduled });
-    store.signal({ event: 'later' });
-  });
+  const reload = coalesced(() => insist(() => readLater(store)));
   store.onChange(({ event }) => {
     const hasAny = store.settings.depois || store.saved.size || store.scheduled.length;
     // The board reports each change as one of the account, after which the settings are read again.

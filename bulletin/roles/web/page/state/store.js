@@ -63,8 +63,12 @@ export class Store {
    *   channels that were opened, which the page needs offline too.
    */
   details = new Map();
-  /** @type {Set<string>} The user's saved posts, by `savedKey` of later.js. */
+  /** @type {Set<string>} The user's saved posts, by `itemKey` of later.js. */
   saved = new Set();
+  /** @type {Replies.SavedItem[] | undefined} The same, the latest saved first. The offline copy lacks them. */
+  savedItems;
+  /** @type {Map<string, Replies.ScheduledPost>} The posts' reminders, by that key. An unsaved post's stays. */
+  reminders = new Map();
   /** @type {Replies.ScheduledPost[]} The user's scheduled posts and reminders, the earliest first. */
   scheduled = [];
   /** The board's level, for `supports`. */

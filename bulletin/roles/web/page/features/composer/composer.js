@@ -86,7 +86,7 @@ export class Composer {
     find('emoji-open').append(icon(DRAWINGS.react));
     find('emoji-open').onclick = () => chooseEmoji(find('field'), (emoji) => this.completion.insert(emoji));
     find('send-later').append(icon(DRAWINGS.remind));
-    find('send-later').onclick = () => this.#submit('', true);
+    find('send-later').onclick = () => this.#submit(this.followUp.defaultOutcome, true);
     this.scheduled = new LaterLinks(this.board);
     find('only-reads').before(this.scheduled.node);
     find('record').onclick = () => this.#record(sender.board);

@@ -52,7 +52,8 @@ export class Sender {
     this.hooks = hooks;
     /** @type {Outbox} */
     this.outbox = new Outbox(board.user, {
-      send: (entry) => this.#send(entry),
+      // Only a reminder's answer lacks a `seq`, and nothing reads it there.
+      send: (entry) => /** @type {Promise<Replies.Amended>} */ (this.#send(entry)),
       sent: (entry, answer) => {
         if ('to' in entry) for (const key of entry.uploads ?? []) this.outbox.uploads.forget(key);
         if ('to' in entry && entry.isAnonymous) { // the account's event may take a second

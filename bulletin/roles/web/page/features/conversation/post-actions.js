@@ -12,13 +12,14 @@ import { hasClasses, isAmongColleagues, isTeam } from '../../model/names/teacher
 import { targetOf, withChanges } from '../../model/pending.js';
 import { rootOf } from '../../model/places.js';
 import { isReminder, place, writtenAt } from '../../model/posts.js';
-import { savedAfter, savedKey } from '../../state/later.js';
+import { destinationOf, savedAfter, savedKey } from '../../state/later.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { changeSaved } from '../later/saving.js';
 import { askToReveal } from '../person/reveal.js';
 import { openSheet } from './sheet.js';
 
@@ -58,6 +59,7 @@ export class PostActions {
     const writes = !archived && !onlyReads && !contactNotice && !board.isRemoved(name);
     const isCounted =
       (!board.isOwn(post) || isReminder(post)) && !post.imported && !archived && !board.isMuted(post.channel ?? '');
+    const maySave = board.proven && !board.isErased(destinationOf(post)); // no request can name that recipient
     const isSaved = savedAfter(board, this.sender.outbox.changes()).has(savedKey(post));
     // In a thread of questions, the mark is on the first post.
     const marksThread = board.isThreaded(name) ? asked : isTeam();
@@ -79,10 +81,9 @@ export class PostActions {
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
       markUnread:
         (!chain || marksThread) && isCounted && (() => this.#markUnread(asked ?? post, conversation)),
-      [isSaved ? 'unsave' : 'savePost']:
-        board.proven && (() => this.sender.change('save', post, { remove: isSaved })),
+      [isSaved ? 'unsave' : 'savePost']: maySave && (() => changeSaved(this.sender, post, isSaved)),
       remind:
-        board.proven &&
+        maySave &&
         (async () => (await orOfferReload(import('../later/remind.js')))?.askToRemind(board, post)),
       seenBy:
         moderates &&

@@ -7,28 +7,27 @@ import { language } from '../../basics/locale.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { usualTimes } from '../../model/local-time.js';
 import { targetOf } from '../../model/pending.js';
-import { savedKey } from '../../state/later.js';
 import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { reminderOf, splitReminder } from './saving.js';
 import { say } from './sentences.js';
-import { TimeFields, inWords } from './time-fields.js';
+import { TimeFields, inWords, textField } from './time-fields.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
 
-/** @type {(board: Store, post: import('../../model/pending.js').Target) => number | undefined} */
-export const reminderTime = (board, post) =>
-  board.scheduled.find(({ about }) => about && savedKey(about) === savedKey(post))?.at;
-
 /** @type {(board: Store, post: Post) => void} */
 export function askToRemind(board, post) {
-  const earlier = reminderTime(board, post);
-  const time = new TimeFields(earlier ? new Date(earlier * 1000) : usualTimes().inAnHour);
+  const earlier = reminderOf(board, post);
+  const time = new TimeFields(earlier ? new Date(earlier.at * 1000) : usualTimes().inAnHour);
+  const note = textField(earlier ? splitReminder(earlier).note : '', { isNote: true });
   const send = async () => {
     const { at } = time.read();
-    await writeOnce('remind', { user: board.user, ...targetOf(post), at, language });
+    const message = note.input.value.trim() || undefined;
+    await writeOnce('remind', { user: board.user, ...targetOf(post), at, message, language });
     toast(say('remindsAt', { time: inWords(at) }));
   };
-  const details = [element('div', { className: 'quote later-quote' }, renderedExcerpt(post, 100)), time.node];
+  const quote = element('div', { className: 'quote later-quote' }, renderedExcerpt(post, 100));
+  const details = [quote, time.node, note.node];
   question({ title: sayCommon('remind'), help: say('remindHelp'), details, button: sayCommon('remind'), send });
 }

@@ -3,16 +3,18 @@
 // A removed post keeps its row, so that it can be saved again, and a second tap doesn't hit the next one.
 // That row has no text, because the board no longer says whether the user may read it.
 
-import { read, write } from '../../api/ask.js';
+import { write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { targetOf } from '../../model/pending.js';
-import { savedKey } from '../../state/later.js';
+import { destinationOf, itemKey } from '../../state/later.js';
 import { DRAWINGS } from '../../widgets/drawings.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { LiveList } from './list.js';
-import { askToRemind, reminderTime } from './remind.js';
+import { askToRemind } from './remind.js';
+import { SavedPosts } from './saved-posts.js';
+import { reminderOf, restoring, say as sayOfSaving } from './saving.js';
 import { say } from './sentences.js';
 import { inWords } from './time-fields.js';
 
@@ -28,95 +30,111 @@ const iconButton = (name, onclick) => element('button',
   { type: 'button', className: 'plain icon', name, title: sayCommon(name), 'aria-label': sayCommon(name), onclick },
   icon(DRAWINGS[name]));
 
-/** @param {'removed' | 'unavailable'} sentence */
-const placeholder = (sentence) => element('p', { className: 'muted gone' }, say(sentence));
+/** @param {string} sentence */
+const placeholder = (sentence) => element('p', { className: 'muted gone' }, sentence);
 
 /** @param {HTMLElement} row If it shrank, another row's button would move under the finger. */
 function keepHeight(row) {
   row.style.minHeight = `${row.getBoundingClientRect().height}px`;
 }
 
+/**
+ * @typedef {object} Slot A place in the list.
+ * @property {number} key The number of its first item.
+ * @property {Replies.SavedItem} item A post that is saved again is a new item.
+ * @property {boolean} isRemoved
+ * @property {boolean} [wasReadable] Whether the post was shown, and so can be saved again.
+ *   It is undefined until the post is read.
+ */
+
 class SavedList {
-  /** @type {Replies.SavedItem[]} */
-  #items = [];
-  /** @type {number | undefined} Where the next page begins. */
-  #before;
-  /** @type {Set<Replies.SavedItem>} */
-  #removed = new Set();
-  /** The request for the latest page. */
-  #loading = Promise.resolve();
-  #isComplete = false;
+  /** @type {Slot[]} */
+  #slots = [];
+  #length = 0;
   #problem = '';
   #more = element('button', { type: 'button', className: 'plain more', hidden: true }, say('more'));
 
   /** @param {Store} board */
   constructor(board) {
     this.board = board;
-    this.view = new LiveList(board, 'saved-posts', say('savedTitle'), () => this.#draw(),
-      () => this.#reread());
+    this.posts = new SavedPosts(board);
+    this.view = new LiveList(this.posts, 'saved-posts', say('savedTitle'), () => this.#draw(),
+      () => this.#updateSlots().filter(({ isRemoved }) => !isRemoved).map(({ item }) => item));
     this.#more.onclick = () => this.loadMore();
     this.view.list.after(this.#more);
   }
 
-  async loadMore() {
+  loadMore() {
     this.view.body.focus({ preventScroll: true });
     this.#more.hidden = true;
-    this.#loading = this.#attempt(async () => {
-      const { saved, more } = await read('saved', { before: this.#before, limit: PAGE });
-      this.#items.push(...saved);
-      this.#before = saved.at(-1)?.number;
-      this.#isComplete = !more;
-    });
-    await this.#loading;
-    this.#more.hidden = this.#isComplete;
+    this.#length = this.#slots.length + PAGE;
+    return this.view.refresh();
   }
 
-  async #reread() {
-    await this.#loading; // that page may be older than the change
-    const items = [...this.#items];
-    const saved = await this.view.readSaved(items);
-    for (const item of items) {
-      // A post that is saved again has a new number.
-      const current = saved.find(({ number }) => number === item.number)
-        ?? saved.find((each) => savedKey(each) === savedKey(item));
-      this.#removed[current ? 'delete' : 'add'](item);
-      // An erasure renames the recipient. A removed item keeps its post, which gives its row a button.
-      if (current) Object.assign(item, targetOf(current), { post: current.post });
+  /** Returns the saved items that come after the last slot. */
+  #following() {
+    const last = this.#slots.at(-1)?.key ?? Infinity;
+    return (this.board.savedItems ?? []).filter(({ number }) => number < last);
+  }
+
+  #updateSlots() {
+    const { board, board: { savedItems = [] } } = this;
+    const byNumber = new Map(savedItems.map((item) => [item.number, item])); // an erasure changes an item's key
+    const byKey = new Map(savedItems.map((item) => [itemKey(board, item), item]));
+    for (const slot of this.#slots) {
+      const current = byNumber.get(slot.item.number) ?? byKey.get(itemKey(board, slot.item));
+      Object.assign(slot, { item: current ?? slot.item, isRemoved: !current });
     }
-  }
-
-  /** @param {() => Promise<void>} request */
-  async #attempt(request) {
-    this.#problem = await request().then(() => '', reason);
-    this.#draw();
+    const added = this.#following().slice(0, this.#length - this.#slots.length);
+    this.#slots.push(...added.map((item) => ({ key: item.number, item, isRemoved: false })));
+    return this.#slots;
   }
 
   /** @type {(item: Replies.SavedItem, remove: boolean) => Promise<void>} */
-  #change = (item, remove) => this.#attempt(async () => {
-    await write('save', { user: this.board.user, ...targetOf(item), remove });
-    this.view.refresh();
-  });
-
-  /** @param {Replies.SavedItem} item */
-  #row = (item) => {
+  #change = async (item, remove) => {
     const { board } = this;
-    const [{ post }, at, isRemoved] = [item, reminderTime(board, item), this.#removed.has(item)];
+    const target = { user: board.user, ...targetOf(item) };
+    const reminder = !remove && reminderOf(board, item);
+    const request = reminder
+      ? write('remind', { ...target, ...restoring(reminder) })
+      : write('save', { ...target, remove });
+    this.#problem = await request.then(() => '', reason);
+    this.#draw();
+  };
+
+  /** @param {Slot} slot */
+  #row = (slot) => {
+    const { board } = this;
+    const { key, item, isRemoved } = slot;
+    const [found, at] = [this.posts.get(item), reminderOf(board, item)?.at];
+    const post = isRemoved ? undefined : found?.post;
+    if (found) slot.wasReadable = Boolean(found.post);
+    if (!found && slot.wasReadable === undefined) return [];
+    const isShownAsRemoved = isRemoved || !found;
+    const maySave = slot.wasReadable && !board.isErased(destinationOf(item));
     const draw = () => {
-      const toggle = iconButton(isRemoved ? 'savePost' : 'unsave', () => {
+      const toggle = iconButton(isShownAsRemoved ? 'savePost' : 'unsave', () => {
         keepHeight(/** @type {HTMLElement} */ (toggle.closest('li')));
-        this.#change(item, !isRemoved);
+        this.#change(slot.item, !isShownAsRemoved);
       });
-      if (isRemoved) return [placeholder('removed'), post ? element('div', {}, toggle) : ''];
-      if (!post) return [placeholder('unavailable'), toggle];
+      if (isShownAsRemoved) {
+        const sentence = at && maySave ? sayOfSaving('reminderCancelled') : say('removed');
+        return [placeholder(sentence), maySave ? element('div', {}, toggle) : ''];
+      }
+      if (!post) return [placeholder(say('unavailable')), toggle];
       const shown = this.view.preview(post);
       if (at) shown.append(element('span', { className: 'due' }, say('remindsAt', { time: inWords(at) })));
-      return [shown, element('div', {}, toggle, iconButton('remind', () => askToRemind(board, post)))];
+      const remind = maySave ? iconButton('remind', () => askToRemind(board, post)) : '';
+      return [shown, element('div', {}, toggle, remind)];
     };
-    return { key: `${item.number}`, version: post ? previewKey(post, at, isRemoved) : `${isRemoved}`, draw };
+    return { key: `${key}`, version: post ? previewKey(post, at) : `${isShownAsRemoved}`, draw };
   };
 
   #draw() {
-    const isEmpty = this.#isComplete && !this.#items.length;
-    this.view.show(this.#items.map(this.#row), this.#problem || (isEmpty ? say('noSaved') : ''));
+    const slots = this.#updateSlots();
+    const rows = slots.flatMap(this.#row);
+    const isLoading = slots.some(({ isRemoved, wasReadable }) => !isRemoved && wasReadable === undefined);
+    this.#more.hidden = isLoading || !this.#following().length;
+    this.view.show(rows, this.#problem || (this.board.savedItems && !slots.length ? say('noSaved') : ''));
   }
 }

@@ -70,7 +70,7 @@ export class TimeFields {
 }
 
 /** @param {string} value */
-export function textField(value) {
-  const input = element('textarea', { rows: 4, dir: 'auto', value });
-  return { input, node: element('label', { className: 'later-text' }, say('text'), input) };
+export function textField(value, { isNote = false } = {}) {
+  const input = element('textarea', { rows: isNote ? 2 : 4, dir: 'auto', value });
+  return { input, node: element('label', { className: 'later-text' }, say(isNote ? 'note' : 'text'), input) };
 }
