@@ -202,6 +202,20 @@ class ExampleTests(SynchronousTestCase):
         ):
             self.assertEqual(webhook_text(rich_message(rich("section", elements))), post)
 
+    def test_stroke_is_never_dropped(self):
+        for elements, post in (
+            ([run("40", "strike"), run("35")], "~~40~~ 35"),
+            ([run("R$"), run("40", "strike"), run(", now 35")], "R$ ~~40~~, now 35"),
+            ([run("un"), run("do", "strike"), run("ne")], "un ~~do~~ ne"),
+            ([run("40", "strike", "bold"), run("35", "bold")], "*~~40~~ 35*"),
+            ([run("at "), run(".5", "strike")], "at ~~\u034f.5~~"),
+        ):
+            self.assertEqual(webhook_text(rich_message(rich("section", elements))), post)
+
+    def test_stroke_is_kept_in_a_text_that_is_too_long_to_check(self):
+        elements = [run("*a*\n" * 20_000, "italic"), run("40", "strike"), run("35")]
+        self.assertEqual(shown(rich_message(rich("section", elements)))[-1][1][-13:], "40{struck} 35")
+
     def test_label_stands_before_its_url_if_the_board_would_not_show_it_as_a_label(self):
         for label in ("README.md", "a] b", "`code`", "two\nlines"):
             self.assertEqual(webhook_text({"text": f"<http://a/b|{label}>"}), f"{label} (http://a/b)")
@@ -402,11 +416,12 @@ class AwkwardMessage:
 
 class PropertyTests(SynchronousTestCase):
     def assert_shows(self, block, meant, maker):
-        """A style may be lost beside punctuation or inside a word, but none may be added."""
+        """Bold and italics may be lost beside punctuation or inside a word, but no style may be added."""
         found = letters(block)
         self.assertEqual([each[::2] for each in found], [each[::2] for each in meant], block.text)
         for (_, styles, _), (_, wanted, _) in zip(found, meant, strict=True):
             self.assertTrue(styles <= wanted if maker.is_awkward else styles == wanted, block.text)
+            self.assertEqual("struck" in styles, "struck" in wanted, block.text)
 
     def test_words_and_styles_are_those_that_were_put_in(self):
         kinds = {"section": Kind.TEXT, "quote": Kind.QUOTE, "list": Kind.ITEM}

@@ -1,8 +1,8 @@
 """Turns a marked text into a post, and checks the result with the board's own parser.
 
 The board's markup has no escapes, and its marks take effect only beside certain characters. So each line is
-written, read back, and simplified until it says what was meant. The words matter most: a style is dropped, a
-link becomes ``label (URL)``, and a literal sign gets invisible neighbours.
+written, read back, and simplified until it says what was meant. The words matter most: bold and italics are
+dropped, a stroke gets blanks around it, a link becomes ``label (URL)``, and a literal sign gets invisible neighbours.
 """
 
 import re
@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from bulletin.core.board.text.mentions import AT_SIGN, UNSPACED
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.formatting.blocks import Block, Kind
+from bulletin.core.formatting.emphasis import WORD, find_marks
 from bulletin.core.formatting.links import url_at, url_starts
 from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.formatting.spans import Span, spans
@@ -26,9 +27,11 @@ from bulletin.roles.web.slack.marks import (
     LABEL,
     LITERALS,
     SIGNS,
+    STRUCK,
     TABLE_END,
     TARGET,
     URL,
+    literal,
     mentions_in,
     without_false_code,
     write,
@@ -39,6 +42,7 @@ _LINE_OR_CELL: Final = re.compile(f"[^\n{CELL}]+")
 _NEEDS_CHECK: Final = re.compile(f"[{LABEL}{_STYLES}{LITERALS}]")
 _LINK: Final = re.compile(f"{LABEL}([^{TARGET}]*){TARGET}([^{END}]*){END}")
 _STYLE: Final = re.compile(f"([{_STYLES}])")
+_LETTER: Final = re.compile(f"[{WORD}]")
 _ROW: Final = re.compile(f"^{CELL}.*", re.MULTILINE)
 
 _UNGUARDED: Final = str.maketrans(LITERALS, SIGNS)
@@ -60,6 +64,10 @@ class _Run(NamedTuple):
     style: str
     start: int
     end: int
+
+
+type _Marks = tuple[str, str]
+"""What is written before and after a run."""
 
 
 def to_post(marked: str, name_of: Callable[[str], str | None] = lambda _: None) -> str:
@@ -100,6 +108,8 @@ class _Checker:
     def resolve(self, line: str) -> str:
         if not _NEEDS_CHECK.search(line):
             return line
+        if STRUCK in line:  # A formula would swallow the marks between two prices.
+            line = literal(line, "$\\")
         guarded = self._with_styles(self._with_labels(_guarded(line)))
         if self._effort <= 0 or (unguarded := line.translate(_UNGUARDED)) == line:
             return guarded
@@ -146,32 +156,53 @@ class _Checker:
         return written
 
     def _with_styles(self, line: str) -> str:
-        """Keep the styles whose marks the board takes for marks, which it does if they don't show."""
+        """Keep the styles whose marks the board takes for marks, which it does if they don't show.
+
+        A stroke is always kept, because a text means something else without it.
+        """
         plain = _STYLE.sub("", line)
-        if plain == line or self._effort <= 0:
+        if plain == line or (self._effort <= 0 and STRUCK not in line):
             return plain
         pieces, styles = _pieces(line)
         # Scripts without spaces need none around a double star.
         signs = EMPHASIS | {BOLD: "**"} if UNSPACED.search(line) else EMPHASIS
+        runs = list(_runs(pieces, styles))
 
-        def written(chosen: list[_Run]) -> str:
+        def written(chosen: dict[_Run, _Marks]) -> str:
             texts = pieces.copy()
-            for style, start, end in chosen:
-                texts[start] = signs[style] + texts[start]
-                texts[end - 1] += signs[style]
+            for run in runs:
+                opening, closing = chosen.get(run, ("", ""))
+                texts[run.start] = opening + texts[run.start]
+                texts[run.end - 1] += closing
             return "".join(texts)
 
-        def is_understood(chosen: list[_Run]) -> bool:
+        def is_understood(chosen: dict[_Run, _Marks]) -> bool:
             return self._look_alike(written(chosen), plain, frozenset({"bold", "italic", "struck"}))
 
-        runs = list(_runs(pieces, styles))
-        if is_understood(runs):
-            return written(runs)
-        kept: list[_Run] = []
+        usual = {run: (signs[run.style], signs[run.style]) for run in runs}
+        if is_understood(usual):
+            return written(usual)
+        kept = {run: _stroke_marks(pieces, run) for run in runs if run.style == STRUCK}
         for run in reversed(runs):  # An inner mark may work only beside an outer one.
-            if self._effort > 0 and is_understood([run, *kept]):
-                kept.insert(0, run)
+            if run not in kept and self._effort > 0 and is_understood(kept | {run: usual[run]}):
+                kept[run] = usual[run]
         return written(kept)
+
+
+def _stroke_marks(pieces: list[str], run: _Run) -> _Marks:
+    """Return the plainest marks that the board takes for those of a stroke.
+
+    A blank separates a mark from its neighbour. The invisible U+034F counts as the letter that a mark must touch.
+    """
+    before = pieces[run.start - 1][-1] if run.start else ""
+    after = pieces[run.end][0] if run.end < len(pieces) else ""
+    text = "".join(pieces[run.start : run.end])
+    openings = ("~~", " ~~", "~~\u034f", " ~~\u034f") if _LETTER.search(text) else ("~~\u034f", " ~~\u034f")
+    closings = ("~~", "~~ ", "\u034f~~", "\u034f~~ ")
+    return (
+        next((each for each in openings if find_marks(f"{before}{each}{text[0]}x~~")), openings[-1]),
+        next((each for each in closings if find_marks(f"~~x{text[-1]}{each}{after}")), closings[-1]),
+    )
 
 
 def _guarded(line: str) -> str:
