@@ -37,7 +37,10 @@ class Step(Enum):
         "All servers run the new version, and the upgrade finishes within seconds. If it keeps waiting for a "
         "server that is permanently lost, run: {finish}"
     )
-    NONE = N_("No upgrade is in progress. The board is at level {level}.")
+    NONE = N_(
+        "No upgrade is in progress. The board runs version {version}, at level {level}. If you expected a "
+        "newer version, check that its installation succeeded."
+    )
 
 
 def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
@@ -77,6 +80,7 @@ def describe_step(admin: Admin, cluster: ClusterView) -> str:
     step, server = next_step(cluster)
     values: dict[str, object] = {
         "level": cluster.level,
+        "version": next((each.version for each in cluster.servers if each.version), "?"),
         "doctor": admin.command("doctor"),
         "finish": admin.command("upgrade", "--finish"),
     }

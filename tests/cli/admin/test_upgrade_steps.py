@@ -47,6 +47,8 @@ class NextStepTests(SynchronousTestCase):
             self.assertEqual((step, server and server.name), expected, states)
             admin = SimpleNamespace(command=lambda *words: words[0], show=Printer(None, Language("pt")))
             self.assertNotIn("{", describe_step(admin, cluster))
+            if step is Step.NONE:
+                self.assertIn(servers[0].version, describe_step(admin, cluster))
 
     def test_mixed_builds_are_reported_before_the_finish_and_do_not_fail_a_repeated_one(self):
         servers = [
