@@ -125,11 +125,14 @@ class PublishByWebhook(Write[Posted]):
 
     Its token must be the webhook's key, or a login token that an earlier version put into a webhook URL. No
     other operation accepts these two kinds of token.
+
+    :param from_forge: whether it reports a code forge's event. The rate limit allows those a larger burst.
     """
 
     user: Annotated[str, USER]
     channel: Annotated[str, CHANNEL]
     message: Annotated[str, MESSAGE]
+    from_forge: Annotated[bool, Field("de_forja from_forge", is_true, default=False)] = False
 
     def draft(self) -> Draft:
         return posts.PUBLISH.draft(self.channel, None, self.message)

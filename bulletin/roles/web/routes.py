@@ -55,7 +55,7 @@ from bulletin.roles.web.static_files import Page, without_version
 from bulletin.roles.web.stream_routes import StreamRoutes
 from bulletin.roles.web.unsubscribe import UNSUBSCRIBE_PATH, handle_unsubscribe
 from bulletin.roles.web.uploads import Uploads, with_server_timing
-from bulletin.roles.web.webhooks import handle_webhook
+from bulletin.roles.web.webhooks import Webhooks
 
 SECURITY_HEADERS: Final = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; "
@@ -190,7 +190,7 @@ class RootResource(Resource):
             ),
             "/hooks/": Route(
                 WRITE_METHODS,
-                partial(handle_webhook, link),
+                Webhooks(link).handle,
                 skip_origin_check=True,
                 streams_body=True,
                 kind="webhook",

@@ -5,6 +5,7 @@ delivered only if the response body is ``ok``, some recognize Slack's error stri
 a 5xx status. GitHub, GitLab, Gitea and Forgejo send their own formats, and name the event in a header.
 """
 
+from collections import OrderedDict
 from collections.abc import Iterator
 from functools import partial
 from hashlib import sha256
@@ -12,6 +13,7 @@ from math import ceil
 from typing import Final, NamedTuple
 from urllib.parse import parse_qs, unquote
 
+from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThread
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
@@ -23,11 +25,13 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
 from bulletin.core.utf8 import decode_prefix
 from bulletin.i18n import Language
+from bulletin.roles.web.body import Body
 from bulletin.roles.web.errors import HttpResponse, header
-from bulletin.roles.web.forges import github, gitlab
+from bulletin.roles.web.forges import gitea, github, gitlab
 from bulletin.roles.web.forges.activity import post_text
 from bulletin.roles.web.forges.fields import Fields
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.large_bodies import LargeBodies
 from bulletin.roles.web.slack.message import webhook_text
 from bulletin.roles.web.slack.payload import ITEMS_MAX, parse_payload
 
@@ -62,6 +66,8 @@ _DELIVERY_ITEMS_MAX: Final = 400_000
 _MESSAGE_FIELDS: Final = frozenset({"text", "blocks", "attachments", "content", "body", "title"})
 """A body with one of these is in a chat's format, which Gitea sends with the same headers as its own."""
 
+_POSTED_IDS_MAX: Final = 10_000
+
 _FENCE: Final = "```"
 
 
@@ -91,56 +97,97 @@ class _Message(NamedTuple):
     key: str = ""
 
 
-async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
-    """Convert a webhook request to one or more posts and publish them."""
-    parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
-    if len(parts) > 3 and not parts[-1]:
-        parts.pop()  # some senders add a slash after the token
-    if len(parts) > 3 and parts[-1].startswith(TOKEN_PREFIX):
-        parts[:-2] = ["/".join(parts[:-2])]  # nginx decodes the slashes in a channel's name
-    if len(parts) != 3:  # the URL was not copied correctly
-        return _text_response(404, "no_service")
-    if not parts[2].startswith(TOKEN_PREFIX):
-        return _text_response(*_SLACK_ERRORS[Code.NOT_AUTHORIZED])
-    try:
-        return await _deliver(link, request, *parts)
-    except Refusal as refusal:
-        return _slack_error_response(refusal)
-    except Refused as error:
-        return _slack_error_response(error.refusal)
-    except NoAnswer:
-        return _slack_error_response(Refusal(Code.TIMED_OUT))
+class Webhooks:
+    """Serves the requests of all webhooks."""
 
+    def __init__(self, link: BoardConnection) -> None:
+        self._link: Final = link
+        self._large_bodies: Final = LargeBodies()
+        self._checks: Final[dict[CheckWebhook, list[Deferred[object]]]] = {}
+        """The checks in progress, each with the requests that wait for it."""
+        self._posted_ids: Final = OrderedDict[str, None]()
+        """The ids of the latest posts. The board answers a repeated request just like the first one."""
 
-async def _deliver(
-    link: BoardConnection, request: StreamingRequest, channel: str, name: str, token: str
-) -> HttpResponse:
-    sender, length = _sender(request), request.body.length
-    limit = DELIVERY_BYTES_MAX if sender.event else REQUEST_BYTES_MAX
-    if (length or 0) > limit:
-        raise Refusal(Code.TOO_LARGE)
-    check = CheckWebhook(ReadLevel.LINEARIZABLE, channel, token)
-    if is_large := length is None or length > _INLINE_BYTES_MAX:
-        await link.ask(check, Noted)
-    body = await request.body.read_all(limit)
-    convert = partial(_convert, sender, body)
-    text, key = await deferToThread(convert) if is_large else convert()
-    if text is None:
-        if not is_large:
-            await link.ask(check, Noted)  # A wrong or revoked URL must not look as if it worked.
-        return _text_response(200, "ignored")
-    if is_blank(text):
-        return _text_response(400, "no_text")
-    for number, post in enumerate(split_into_posts(text)):
-        # Request ids are scoped to the name, which several webhooks may share, so include the token.
-        id_ = sha256(f"{token} {channel} {key} {number}".encode()).hexdigest() if key else None
+    async def handle(self, request: StreamingRequest) -> HttpResponse:
+        """Convert a webhook request to one or more posts and publish them."""
+        parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
+        if len(parts) > 3 and not parts[-1]:
+            parts.pop()  # some senders add a slash after the token
+        if len(parts) > 3 and parts[-1].startswith(TOKEN_PREFIX):
+            parts[:-2] = ["/".join(parts[:-2])]  # nginx decodes the slashes in a channel's name
+        if len(parts) != 3:  # the URL was not copied correctly
+            return _text_response(404, "no_service")
+        if not parts[2].startswith(TOKEN_PREFIX):
+            return _text_response(*_SLACK_ERRORS[Code.NOT_AUTHORIZED])
         try:
-            await _publish(link, PublishByWebhook(name, channel, post), id_, token)
+            return await self._deliver(request, *parts)
+        except Refusal as refusal:
+            return _slack_error_response(refusal)
         except Refused as error:
-            if error.refusal.code is not Code.ID_REUSED or not sender.event:
-                raise
-            return _text_response(200, "ignored")  # The first message with this key had other words.
-    return _text_response(200, "ok")
+            return _slack_error_response(error.refusal)
+        except NoAnswer:
+            return _slack_error_response(Refusal(Code.TIMED_OUT))
+
+    async def _deliver(self, request: StreamingRequest, channel: str, name: str, token: str) -> HttpResponse:
+        sender = _sender(request)
+        text, key = await self._read(request.body, sender, channel, token)
+        if text is None:
+            return _text_response(200, "ignored")
+        if is_blank(text):
+            return _text_response(400, "no_text")
+        is_forge, is_new = bool(sender.event), False
+        for number, post in enumerate(split_into_posts(text)):
+            # Request ids are scoped to the name, which several webhooks may share, so include the token.
+            id_ = sha256(f"{token} {channel} {key} {number}".encode()).hexdigest() if key else None
+            try:
+                await _publish(self._link, PublishByWebhook(name, channel, post, is_forge), id_, token)
+            except Refused as error:
+                if error.refusal.code is not Code.ID_REUSED or not is_forge:
+                    raise
+                return _text_response(200, "ignored")  # The first message with this key had other words.
+            is_new |= id_ is None or self._remember(id_)
+        # Other senders take anything but "ok" for a failure.
+        return _text_response(200, "ok" if is_new or not is_forge else "ignored")
+
+    async def _read(self, body: Body, sender: _Sender, channel: str, token: str) -> _Message:
+        """Read a body and convert it."""
+        limit = DELIVERY_BYTES_MAX if sender.event else REQUEST_BYTES_MAX
+        if (body.length or 0) > limit:
+            raise Refusal(Code.TOO_LARGE)
+        check = CheckWebhook(ReadLevel.LINEARIZABLE, channel, token)
+        if body.length is None or body.length > _INLINE_BYTES_MAX:
+            await self._check_key(check)
+            async with self._large_bodies.place(token, body.length):
+                converted: _Message = await deferToThread(
+                    partial(_convert, sender, await body.read_all(limit))
+                )
+                return converted
+        message = _convert(sender, await body.read_all(limit))
+        if message.text is None:
+            await self._check_key(check)  # A wrong or revoked URL must not look as if it worked.
+        return message
+
+    async def _check_key(self, check: CheckWebhook) -> None:
+        """Check a webhook's key. Requests share a check, because a burst of reads would be refused."""
+
+        def finish(outcome: object) -> None:
+            for each in self._checks.pop(check):
+                each.callback(outcome)  # A failure is raised in each request.
+
+        answer: Deferred[object] = Deferred()
+        waiting = self._checks.setdefault(check, [])
+        waiting.append(answer)
+        if len(waiting) == 1:
+            Deferred.fromCoroutine(self._link.ask(check, Noted)).addBoth(finish)
+        await answer
+
+    def _remember(self, id_: str) -> bool:
+        """Record a post's id, and return whether it is new."""
+        is_new = id_ not in self._posted_ids
+        self._posted_ids[id_] = None
+        if len(self._posted_ids) > _POSTED_IDS_MAX:
+            self._posted_ids.popitem(last=False)
+        return is_new
 
 
 async def _publish(link: BoardConnection, post: PublishByWebhook, id_: str | None, token: str) -> None:
@@ -179,7 +226,8 @@ def _convert(sender: _Sender, body: bytes) -> _Message:
         if len(body) > REQUEST_BYTES_MAX:
             raise Refusal(Code.TOO_LARGE)
         return _Message(webhook_text(payload), sender.delivery)
-    forge, delivery = gitlab if sender.is_gitlab else github, Fields(payload)
+    forge = gitlab if sender.is_gitlab else gitea if sender.is_gitea else github
+    delivery = Fields(payload)
     origin, activity = forge.origin(delivery), forge.activity(sender.event, delivery)
     if activity is None or not origin.repository:
         return _Message(None)

@@ -54,6 +54,36 @@ RUN = {
 LAB_TOPIC = {"iid": 7, "title": "Fix the cart", "url": f"{LAB}/7", "description": "Not posted."}
 NOTE = {"note": "Looks good", "url": f"{LAB}/7#n", "action": "create", "system": False}
 
+
+def forgejo_run(event, status, stopped="2026-03-02T10:00:00Z"):
+    run = {
+        "workflow_id": "ci.yml",
+        "index_in_repo": 3,
+        "prettyref": "main",
+        "html_url": RUN["html_url"],
+        "trigger_user": {"login": "ana"},
+        "repository": {"full_name": "acme/shop"},
+        "status": status,
+        "stopped": stopped,
+    }
+    action = "failure" if event == "action_run_failure" else "completed"
+    return {"X-Forgejo-Event": event}, {"action": action, "run": run}
+
+
+def _retitled(old_title, **fields):
+    pull_request = TOPIC | {"state": "open", "draft": False} | fields
+    return gitea(
+        "pull_request", action="edited", pull_request=pull_request, changes={"title": {"from": old_title}}
+    )
+
+
+def _draft_changed(**change):
+    merge_request = LAB_TOPIC | {"action": "update", "state": "opened", "draft": change["current"]}
+    return gitlab("Merge Request", object_attributes=merge_request, changes={"draft": change})
+
+
+_DRAFT = TOPIC | {"draft": True}
+_READY = f"ana marked [pull request #7]({HUB}/7) as ready for review: Fix the cart"
 _TWO = [commit(1), commit(2)]
 _TWO_LINES = "\n- `0000001` Change 1\n- `0000002` Change 2"
 _PULL = f"[pull request #7]({HUB}/7): Fix the cart"
@@ -71,7 +101,7 @@ POSTED = (
         f"ana force-pushed [1 commit]({HUB}/c) to `main`\n- `0000001` Change 1",
     ),
     (github("push", **pushed([], compare=f"{HUB}/c", after=NONE)), f"ana deleted [a branch]({HUB}): main"),
-    (github("push", **pushed([], compare=f"{HUB}/c")), f"ana moved [a branch]({HUB}/c): main"),
+    (github("push", **pushed([], compare=f"{HUB}/c", forced=False)), f"ana moved [a branch]({HUB}/c): main"),
     (
         gitea(
             "push",
@@ -108,17 +138,33 @@ POSTED = (
         gitea("pull_request_rejected", action="reviewed", pull_request=TOPIC, review={"content": "Too slow"}),
         f"ana requested changes to {_PULL}",
     ),
+    (forgejo_run("action_run_failure", "failure"), f"{_FAILED}: ci.yml"),
+    (forgejo_run("workflow_run_failure", "failure", stopped="2026-03-02T11:00:00Z"), f"{_FAILED}: ci.yml"),
     (
-        (
-            {"X-Forgejo-Event": "action_run_failure"},
-            {
-                "action": "failure",
-                "run": {"workflow_id": "ci.yml", "index_in_repo": 3, "prettyref": "main"}
-                | {"html_url": RUN["html_url"], "trigger_user": {"login": "ana"}}
-                | {"repository": {"full_name": "acme/shop"}},
-            },
+        github("push", **pushed([], compare=f"{HUB}/c", forced=True)),
+        f"ana force-pushed [a branch]({HUB}/c): main",
+    ),
+    (gitea("push", **pushed([], compare_url=f"{TEA}/c")), f"ana force-pushed [a branch]({TEA}/c): main"),
+    (
+        gitlab("Push", **pushed([])),
+        f"ana force-pushed [a branch]({LAB}/-/compare/ffffffffffff...eeeeeeeeeeee): main",
+    ),
+    (
+        gitea(
+            "push",
+            **pushed(_TWO, before=NONE, compare_url="https://tea.example/"),
+            head_commit={"url": f"{TEA}/{OLD}"},
         ),
-        f"{_FAILED}: ci.yml",
+        f"ana pushed [2 commits]({TEA}/{OLD}) to `main`{_TWO_LINES}",
+    ),
+    (gitea("delete", ref="cart", ref_type="branch"), f"ana deleted [a branch]({TEA}): cart"),
+    (github("pull_request", action="ready_for_review", pull_request=TOPIC), _READY),
+    (_retitled("[wip] Fix the cart"), _READY),
+    # The server has a prefix of its own for drafts, whose removal would go unnoticed.
+    (gitea("pull_request", action="opened", pull_request=_DRAFT), f"ana opened {_PULL}"),
+    (
+        _draft_changed(previous=True, current=False),
+        f"ana marked [merge request !7]({LAB}/7) as ready for review: Fix the cart",
     ),
     (
         gitlab("Push", **pushed(_TWO, total_commits_count=30), user=None, user_username="ana"),
@@ -163,6 +209,21 @@ NOISE = (
     gitlab("Note", object_attributes=NOTE | {"action": "update"}, issue=LAB_TOPIC),
     gitlab("Note", object_attributes=NOTE | {"system": True}, issue=LAB_TOPIC),
     gitlab("Pipeline", object_attributes={"id": 31, "status": "success"}),
+    gitea("push", **pushed(_TWO, ref="refs/heads/gitea-merge-queue/main/pr-7")),
+    gitea("delete", ref="gitea-merge-queue/main/pr-7", ref_type="branch"),
+    gitea("delete", ref="v1", ref_type="tag"),  # These two also arrive as pushes.
+    github("delete", ref="cart", ref_type="branch"),
+    forgejo_run("action_run_failure", "cancelled"),
+    forgejo_run("action_run_failure", "skipped"),
+    forgejo_run("workflow_run_cancelled", "cancelled"),
+    github("pull_request", action="opened", pull_request=_DRAFT),
+    github("pull_request", action="reopened", pull_request=_DRAFT),
+    gitea("pull_request", action="opened", pull_request=_DRAFT | {"title": "WIP: Fix the cart"}),
+    _retitled("Fix the crat"),
+    _retitled("WIP: Fix the crat", draft=True),
+    _retitled("WIP: Fix the cart", state="closed"),
+    gitlab("Merge Request", object_attributes=LAB_TOPIC | {"action": "open", "draft": True}),
+    _draft_changed(previous=False, current=True),
     gitlab("Job", build_status="failed"),
 )
 

@@ -14,8 +14,9 @@ from bulletin.core.formatting.mentions import find_mentions
 from bulletin.core.formatting.plain import plain_excerpt
 from bulletin.core.formatting.spans import spans
 from bulletin.core.limits import MIB
-from bulletin.core.operations.webhooks import CheckWebhook
-from bulletin.roles.web import webhooks
+from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
+from bulletin.roles.web import large_bodies, webhooks
+from bulletin.roles.web.body import BUFFER_BYTES
 from tests.roles.web.sample_deliveries import (
     COMMENT,
     HUB,
@@ -27,17 +28,19 @@ from tests.roles.web.sample_deliveries import (
     SECRET,
     TOPIC,
     commit,
+    forgejo_run,
     gitea,
     github,
     gitlab,
     pushed,
 )
 from tests.support.core_backed_board import CoreBoard
-from tests.support.fake_browser import WebTestCase
+from tests.support.fake_browser import Connection, WebTestCase
 
 KEY = "bib_" + "k" * 32
 PATH = f"/hooks/geral/code/{KEY}"
 OPENED = github("issues", action="opened", issue=TOPIC)
+OK, IGNORED = (200, b"ok"), (200, b"ignored")
 
 
 class ForgeTests(WebTestCase):
@@ -97,16 +100,64 @@ class ForgeTests(WebTestCase):
 
     def test_redelivery_posts_once(self):
         issue = {"object_attributes": LAB_TOPIC | {"action": "open"}}
-        for delivery, header, ids, posts in (
-            (OPENED, "X-GitHub-Delivery", "112", 2),
-            (gitlab("Issue", **issue), "Idempotency-Key", "334", 2),
-            (gitlab("Issue", **issue), "X-Gitlab-Event-UUID", "56", 1),
-            (gitea("issues", action="opened", issue=TOPIC), "X-Gitea-Delivery", "78", 1),
+        for delivery, header, ids, expected in (
+            (OPENED, "X-GitHub-Delivery", "112", [OK, IGNORED, OK]),
+            (gitlab("Issue", **issue), "Idempotency-Key", "334", [OK, IGNORED, OK]),
+            (gitlab("Issue", **issue), "X-Gitlab-Event-UUID", "56", [OK, IGNORED]),
+            (gitea("issues", action="opened", issue=TOPIC), "X-Gitea-Delivery", "78", [OK, IGNORED]),
         ):
             before = len(self.board.texts())
-            for id_ in ids:
-                self.post_for(delivery, **{header: id_})
-            self.assertEqual(len(self.board.texts()) - before, posts, header)
+            self.assertEqual([self.send(delivery, **{header: id_}) for id_ in ids], expected, header)
+            self.assertEqual(len(self.board.texts()) - before, expected.count(OK), header)
+
+    def test_each_attempt_of_a_run_posts_once_although_forgejo_sends_two_events(self):
+        responses = [
+            self.send(forgejo_run(event, "failure", stopped))
+            for stopped in ("2026-03-02T10:00:00Z", "2026-03-02T10:05:00Z")
+            for event in ("action_run_failure", "workflow_run_failure")
+        ]
+        self.assertEqual((responses, len(self.board.texts())), ([OK, IGNORED] * 2, 2))
+
+    def test_only_a_forges_posts_ask_for_the_larger_burst(self):
+        asked = []
+        self.board.refuses = lambda request: (
+            isinstance(request, PublishByWebhook) and asked.append(request.from_forge)
+        )
+        self.post_for(OPENED)
+        self.post_for(({}, {"text": "oi"}))
+        self.assertEqual(asked, [True, False])
+
+    def test_deliveries_that_arrive_together_share_the_check_of_their_key(self):
+        checks = []
+        self.board.refuses = lambda request: isinstance(request, CheckWebhook) and checks.append(request)
+        body = json.dumps(OPENED[1]).encode().ljust(10_000)
+        burst = [
+            Connection(self.factory, "POST", path, OPENED[0] | {"X-GitHub-Delivery": id_}, body)
+            for id_, path in enumerate([PATH, f"{PATH}x"] * 20)
+        ]
+        self.sockets.turn()
+        self.assertEqual(([each.status for each in burst], len(checks)), ([200, 403] * 20, 2))
+
+    def test_large_bodies_wait_for_a_place_and_hold_up_neither_small_ones_nor_other_webhooks(self):
+        self.patch(large_bodies, "WAITING_MAX", 2)
+        self.board.do("create_webhook", **self.owner, name="code", key=f"{KEY}2")
+        body = json.dumps(OPENED[1]).encode().ljust(MIB)
+
+        def begin(id_, path=PATH):
+            headers = {"X_GitHub_Delivery": str(id_), "Content_Length": len(body)}
+            return self.request(path, "POST", **OPENED[0], **headers)
+
+        slow = [begin(id_) for id_ in range(large_bodies.PLACES)]
+        waiting, refused, other = [begin("a"), begin("b")], begin("c"), begin("d", f"{PATH}2")
+        self.assertEqual([each.send(body) for each in waiting], [BUFFER_BYTES] * 2)
+        self.assertEqual(other.send(body), len(body))
+        self.assertEqual(self.send(OPENED, encode=lambda body: json.dumps(body).ljust(50_000)), OK)
+        self.assertEqual((refused.status, other.status), (503, 200))
+        slow[0].transport.loseConnection()
+        for each in waiting:
+            each.send(body[BUFFER_BYTES:])
+            self.sockets.turn()
+            self.assertEqual((each.status, each.body), OK)
 
     def test_refused_delivery_is_posted_once_when_it_is_redelivered_after_the_cause_is_gone(self):
         root = {"user": "root", "token": self.board.account("root"), "channel": "geral"}
@@ -123,8 +174,8 @@ class ForgeTests(WebTestCase):
             for _ in range(3):
                 self.assertEqual(self.send(OPENED, X_GitHub_Delivery=str(number)), (403, error))
             self.board.do("set", **root, **setting, value=None)
-            for _ in range(3):
-                self.post_for(OPENED, X_GitHub_Delivery=str(number))
+            for response in OK, IGNORED, IGNORED:
+                self.assertEqual(self.send(OPENED, X_GitHub_Delivery=str(number)), response)
             self.assertEqual(len(self.board.texts()), number)
 
     def test_failed_run_of_a_fork_is_not_taken_for_one_of_the_repository(self):

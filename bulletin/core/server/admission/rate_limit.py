@@ -11,18 +11,25 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RATE_EXEMPT
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
 from bulletin.core.operations.table import SECRETS, Query, Tariff
+from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
 
 UNITS_PER_SECOND: Final = 40
 BURST_SECONDS: Final = 10
 """An account can make 10 short posts a second, after 100 at once. A unit is the cost of one read."""
+
+FORGE_BURST_POSTS: Final = 1000
+"""One action at a code forge can cause hundreds of events, and it doesn't deliver a refused one again."""
+_FORGE_POST_COST: Final = WRITE_COST + 1
+"""Its posts are short."""
 
 ANONYMOUS_FACTOR: Final = 10
 """All callers without a login have as much together as this many accounts."""
@@ -37,12 +44,16 @@ WAIT_SECONDS: Final = 0.9
 WAITING_MAX: Final = 96
 """Waiting requests occupy the broker's slots, so they must leave most of those free."""
 
+_FORGE: Final = "\nforge"
+"""Ends the key of the bucket for a webhook's posts from a forge."""
+
 
 @attrs.define
 class _Bucket:
     """An account's credit, which may be negative, and its waiting requests with their deadlines."""
 
     rate: float
+    burst: float
     credit: float
     refilled_at: float
     waiting: FairQueue[tuple[Request, float]] = attrs.Factory(FairQueue)
@@ -50,7 +61,7 @@ class _Bucket:
     """The id of the class list in progress. A long one is resent meanwhile, but pays for its size once."""
 
     def refill(self, now: float) -> None:
-        self.credit = min(self.rate * BURST_SECONDS, self.credit + (now - self.refilled_at) * self.rate)
+        self.credit = min(self.burst, self.credit + (now - self.refilled_at) * self.rate)
         self.refilled_at = now
 
     def charge(self, request: Request) -> None:
@@ -83,6 +94,20 @@ def _is_exempt(request: Request, name: str, is_proven: bool, settings: BoardSett
     return not is_proven and operation.is_free_without_login()
 
 
+def _bucket_key(request: Request, name: str, settings: BoardSettings, time: float) -> str:
+    """Return the key of the bucket for a request whose token proves its name."""
+    operation, token = request.operation, request.incoming.token
+    if isinstance(operation, PublishByWebhook) and token is not None:
+        webhook = token_id(token)
+        if settings.webhooks.name_of(operation.channel, webhook):  # else it is a login's token
+            return f"{operation.channel}\n{webhook}{_FORGE if operation.from_forge else ''}"
+    account = settings.bots.account_of(name)
+    if account == name:
+        return account
+    # A looping bot must leave its owner able to stop it, and a muted one must not slow the others.
+    return account + ("\nmuted" if settings.roles.is_muted(name, "", time) else "\nbots")
+
+
 class RateLimit:
     """The buckets of the accounts that were active recently. The key of the shared one is empty."""
 
@@ -97,14 +122,13 @@ class RateLimit:
         """Return whether a request may start now. If not, `tick` returns it later."""
         if _is_exempt(request, name, is_proven, settings):
             return True
-        now, key = instant.monotonic, settings.bots.account_of(name) if is_proven else ""
-        if key and key != name:
-            # A looping bot must leave its owner able to stop it, and a muted one must not slow the others.
-            key += "\nmuted" if settings.roles.is_muted(name, "", instant.wall) else "\nbots"
+        now = instant.monotonic
+        key = _bucket_key(request, name, settings, instant.wall) if is_proven else ""
         request.bucket = key
         if (bucket := self._buckets.get(key)) is None:
             rate = UNITS_PER_SECOND * (1 if key else ANONYMOUS_FACTOR)
-            bucket = self._buckets[key] = _Bucket(rate, rate * BURST_SECONDS, now)
+            burst = FORGE_BURST_POSTS * _FORGE_POST_COST if key.endswith(_FORGE) else rate * BURST_SECONDS
+            bucket = self._buckets[key] = _Bucket(rate, burst, burst, now)
         bucket.refill(now)
         if bucket.credit > 0 and not bucket.waiting:
             bucket.charge(request)
@@ -147,5 +171,5 @@ class RateLimit:
             key = next(iter(self._buckets))
             bucket = self._buckets.pop(key)
             bucket.refill(now)
-            if bucket.waiting or bucket.credit < bucket.rate * BURST_SECONDS:
+            if bucket.waiting or bucket.credit < bucket.burst:
                 self._buckets[key] = bucket

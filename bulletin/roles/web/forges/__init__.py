@@ -3,6 +3,7 @@
 ::
 
     fields            reads a delivery, in which anything may be missing or of another type
-    github, gitlab    pick the events that are worth a post. Gitea and Forgejo follow GitHub's format
+    github, gitlab    pick the events that are worth a post
+    gitea             does that for Gitea and Forgejo, which mostly follow GitHub's format
     activity          describes such an event, and words its post
 """

@@ -16,13 +16,15 @@ from bulletin.roles.web.forges.fields import Fields
 from bulletin.roles.web.slack.marks import BOLD, inline_code, labelled, literal, quiet, styled
 from bulletin.roles.web.slack.post import to_post
 
+MERGE_QUEUE_PREFIXES: Final = ("gh-readonly-queue/", "gitea-merge-queue/")
+"""A merge queue creates and deletes a branch for each pull request, which is noise."""
+
 COMMITS_MAX: Final = 5
 _LINE_MAX: Final = 100
 _QUOTE_MAX: Final = 160
 
 _URL: Final = re.compile(r"https?://\S{1,2000}")
-_REF: Final = re.compile("refs/(heads|tags)/(?!gh-readonly-queue/)(.+)")
-"""GitHub's merge queue creates and deletes a branch for each pull request, which is noise."""
+_REF: Final = re.compile("refs/(heads|tags)/(.+)")
 
 _HIDDEN_IN_COMMENT: Final = re.compile(
     r"<!--.*?(?:-->|\Z)|^>.*?$|<img\s[^<>]*+>|!\[[^\[\]]*+\]\([^()]*+\)", re.DOTALL | re.MULTILINE
@@ -35,6 +37,7 @@ class Action(StrEnum):
 
     OPENED = N_("{person} opened {thing}")
     REOPENED = N_("{person} reopened {thing}")
+    READY = N_("{person} marked {thing} as ready for review")
     CLOSED = N_("{person} closed {thing}")
     MERGED = N_("{person} merged {thing}")
     APPROVED = N_("{person} approved {thing}")
@@ -48,6 +51,7 @@ class Action(StrEnum):
     FORCED = N_("{person} force-pushed {thing} to {branch}")
     CREATED = N_("{person} created {thing}")
     MOVED = N_("{person} moved {thing}")
+    REWOUND = N_("{person} force-pushed {thing}")
     DELETED = N_("{person} deleted {thing}")
     CONNECTED = N_("{person} connected {thing}")
 
@@ -108,19 +112,28 @@ def push(delivery: Fields, total: int, url: str) -> Activity | None:
     :param total: the number of commits, if the delivery lists only some.
     """
     ref = _REF.fullmatch(delivery.text("ref"))
-    if ref is None:
+    if ref is None or ref[2].startswith(MERGE_QUEUE_PREFIXES):
         return None
     after, commits = delivery.text("after"), delivery.each("commits")
     total = max(total, len(commits))
     if ref[1] == "tags" or not total:
-        is_new = not delivery.text("before").strip("0")
-        action = Action.DELETED if not after.strip("0") else Action.CREATED if is_new else Action.MOVED
-        return Activity(action, Thing.TAG if ref[1] == "tags" else Thing.BRANCH, url, title=ref[2])
+        thing = Thing.TAG if ref[1] == "tags" else Thing.BRANCH
+        return Activity(_action_without_commits(delivery, thing), thing, url, title=ref[2])
     if commits and commits[0].text("id") == after:  # Gitea lists the newest first.
         commits.reverse()
     newest = tuple((each.text("id"), each.text("message")) for each in commits[-COMMITS_MAX:])
     action = Action.FORCED if delivery["forced"] else Action.PUSHED
     return Activity(action, total, url, branch=ref[2], commits=newest)
+
+
+def _action_without_commits(delivery: Fields, thing: Thing) -> Action:
+    if not delivery.text("after").strip("0"):
+        return Action.DELETED
+    if not delivery.text("before").strip("0"):
+        return Action.CREATED
+    # Only GitHub says whether a push was forced. Elsewhere, a branch that gains no commit has gone back.
+    is_forced = delivery["forced"].value is not False
+    return Action.REWOUND if is_forced and thing is Thing.BRANCH else Action.MOVED
 
 
 def post_text(origin: Origin, activity: Activity, language: Language) -> str:

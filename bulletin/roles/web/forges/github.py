@@ -1,4 +1,4 @@
-"""Reads the deliveries of GitHub, and of Gitea and Forgejo, which differ in reviews and runs."""
+"""Reads the deliveries of GitHub, and those that Gitea and Forgejo send in nearly the same format."""
 
 from typing import Final
 
@@ -7,7 +7,12 @@ import attrs
 from bulletin.roles.web.forges.activity import Action, Activity, Origin, Thing, push
 from bulletin.roles.web.forges.fields import Fields
 
-_CHANGES: Final = {"opened": Action.OPENED, "reopened": Action.REOPENED, "closed": Action.CLOSED}
+CHANGES: Final = {
+    "opened": Action.OPENED,
+    "reopened": Action.REOPENED,
+    "ready_for_review": Action.READY,
+    "closed": Action.CLOSED,
+}
 _VERDICTS: Final = {
     "approved": Action.APPROVED,
     "changes_requested": Action.REJECTED,
@@ -39,9 +44,11 @@ def activity(event: str, delivery: Fields) -> Activity | None:
         case "push", _:
             return _push(delivery)
         case "pull_request", "closed" if delivery["pull_request.merged"]:
-            return _about_topic(Action.MERGED, delivery)
-        case "pull_request" | "issues", action if action in _CHANGES:
-            return _about_topic(_CHANGES[action], delivery)
+            return about_topic(Action.MERGED, delivery)
+        case "pull_request", "opened" | "reopened" if delivery["pull_request.draft"]:
+            return None
+        case "pull_request" | "issues", action if action in CHANGES:
+            return about_topic(CHANGES[action], delivery)
         case ("pull_request_review", "submitted") | (_, "reviewed"):
             return _review(event, delivery)
         case (
@@ -53,9 +60,7 @@ def activity(event: str, delivery: Fields) -> Activity | None:
             title = delivery.text("release.name", "release.tag_name")
             return Activity(Action.PUBLISHED, Thing.RELEASE, delivery.text("release.html_url"), title=title)
         case "workflow_run", "completed" if delivery.text("workflow_run.conclusion") in _FAILURES:
-            return _failure(delivery, "workflow_run", delivery.text("workflow_run.name", "workflow.name"))
-        case "action_run_failure", _:
-            return _failure(delivery, "run", delivery.text("run.workflow_id"))
+            return failure(delivery, "workflow_run", delivery.text("workflow_run.name", "workflow.name"))
         case "ping", _:
             url = delivery.text("repository.html_url")
             return Activity(Action.CONNECTED, Thing.WEBHOOK, url, key=f"ping {delivery.text('hook_id')}")
@@ -63,13 +68,14 @@ def activity(event: str, delivery: Fields) -> Activity | None:
 
 
 def _push(delivery: Fields) -> Activity | None:
-    url = delivery.text("compare", "compare_url")
-    if not url or _NO_COMMIT in url or not delivery.text("after").strip("0"):
+    url, repository = delivery.text("compare", "compare_url"), delivery.text("repository.html_url")
+    # For a repository's first push, Gitea has nothing to compare, and sends the address of its front page.
+    if not url.startswith(f"{repository}/") or _NO_COMMIT in url or not delivery.text("after").strip("0"):
         url = delivery.text("head_commit.url")
-    return push(delivery, delivery.count("total_commits"), url or delivery.text("repository.html_url"))
+    return push(delivery, delivery.count("total_commits"), url or repository)
 
 
-def _about_topic(action: Action, delivery: Fields) -> Activity:
+def about_topic(action: Action, delivery: Fields) -> Activity:
     """Describe an action on the delivery's pull request, issue or discussion."""
     topic = delivery["pull_request"] or delivery["issue"] or delivery["discussion"]
     if delivery["pull_request"] or topic["pull_request"]:
@@ -82,7 +88,7 @@ def _about_topic(action: Action, delivery: Fields) -> Activity:
 def _review(event: str, delivery: Fields) -> Activity:
     review = delivery["review"]
     action = _VERDICTS.get(review.text("state").lower() or event, Action.REVIEWED)
-    about = _about_topic(action, delivery)
+    about = about_topic(action, delivery)
     return attrs.evolve(
         about,
         url=review.text("html_url") or about.url,
@@ -92,7 +98,7 @@ def _review(event: str, delivery: Fields) -> Activity:
 
 
 def _comment(delivery: Fields) -> Activity:
-    comment, about = delivery["comment"], _about_topic(Action.COMMENTED, delivery)
+    comment, about = delivery["comment"], about_topic(Action.COMMENTED, delivery)
     if not about.name and (commit := comment.text("commit_id")):
         about = attrs.evolve(about, thing=Thing.COMMIT, name=commit[:7])
     return attrs.evolve(
@@ -108,7 +114,8 @@ def _review_key(id_: str) -> str:
     return id_ and f"review {id_}"
 
 
-def _failure(delivery: Fields, field: str, workflow: str) -> Activity:
+def failure(delivery: Fields, field: str, workflow: str) -> Activity:
+    """Describe the failed run in a field of the delivery."""
     run = delivery[field]
     number, branch = run.text("run_number", "index_in_repo"), run.text("head_branch", "prettyref")
     branch = branch or run.text("head_sha", "commit_sha")[:7]

@@ -38,10 +38,13 @@ def activity(event: str, delivery: Fields) -> Activity | None:
     match event, subject.text("action"):
         case "Push Hook" | "Tag Push Hook", _:
             return push(delivery, delivery.count("total_commits_count"), _push_url(delivery))
+        case "Merge Request Hook", "open" | "reopen" if subject["draft"]:
+            return None
+        case "Merge Request Hook", "update" if _has_become_ready(delivery):
+            return _about_topic(Action.READY, Thing.MERGE_REQUEST, subject)
         case "Merge Request Hook" | "Issue Hook", action if action in _CHANGES:
             thing = Thing.ISSUE if event == "Issue Hook" else Thing.MERGE_REQUEST
-            url, number, title = map(subject.text, ("url", "iid", "title"))
-            return Activity(_CHANGES[action], thing, url, number, title)
+            return _about_topic(_CHANGES[action], thing, subject)
         case "Note Hook", "create" | "" if not subject["system"]:
             return _comment(delivery, subject)
         case "Release Hook", _ if delivery.text("action") == "create":
@@ -54,6 +57,15 @@ def activity(event: str, delivery: Fields) -> Activity | None:
                 Action.FAILED, Thing.RUN, url, id_, subject.text("name"), branch=subject.text("ref")
             )
     return None
+
+
+def _about_topic(action: Action, thing: Thing, topic: Fields) -> Activity:
+    return Activity(action, thing, topic.text("url"), topic.text("iid"), topic.text("title"))
+
+
+def _has_become_ready(delivery: Fields) -> bool:
+    is_ready = delivery.text("object_attributes.state") == "opened" and not delivery["changes.draft.current"]
+    return is_ready and bool(delivery["changes.draft.previous"])
 
 
 def _push_url(delivery: Fields) -> str:

@@ -276,6 +276,21 @@ class RateLimitTests(BotCase):
         self.done("revoke_webhook", **self.bia, channel="geral", webhook=created["webhook"])
         self.assertTrue(self.refusals(self.flood({"token": self.token("ci")})))
 
+    def test_each_webhook_has_its_own_allowance_and_a_forge_has_a_larger_burst(self):
+        def refused(token, count, **fields):
+            post = {"user": "ci", "token": token, "channel": "geral", "message": "alerta", **fields}
+            return self.refusals([self.cluster.send("hook", **post) for _ in range(count)])
+
+        self.patch(rate_limit, "FORGE_BURST_POSTS", 60)
+        for each in "one", "two":
+            self.done("create_webhook", **self.ana, channel="geral", name="ci", key=key(each))
+        self.change(self.ana, "limite_ritmo", True)
+        self.assertTrue(refused(key("one"), 60))
+        self.assertEqual(refused(key("two"), 8), [])
+        self.assertEqual(refused(key("two"), 60, from_forge=True), [])
+        self.assertTrue(refused(key("two"), 60, from_forge=True))
+        self.assertTrue(refused(self.bia["token"], 60, user="bia", from_forge=True))
+
     def test_muted_bot_does_not_slow_its_owner_down(self):
         self.change(self.ana, "limite_ritmo", True)
         self.change(self.ana, "silenciado", 60, which="robo")

@@ -422,6 +422,7 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'canal' | 'channel' | 'name', string>
     & Must<'message' | 'content', string>
+    & May<'de_forja' | 'from_forge', boolean>
     & May<'id', string>;
   type ImportChannel =
     & May<'user', string>
