@@ -224,7 +224,7 @@ class GroupTests(SynchronousTestCase):
             ("Role", "Students/Students/Teacher/Guardian", "?Students:2 +Teacher:1 -Guardian:1"),
             ("Role", "Students/Parents/Parents/Teacher", "?Parents:2 ?Students:1 +Teacher:1"),
             ("Role", "Teacher/Teacher/Secretary", "+Teacher:2 ?Secretary:1"),
-            ("Role", "Student/Tutor/Tutor", "?Tutor:2 +Student:1"),
+            ("Role", "Student/Nanny/Nanny", "?Nanny:2 +Student:1"),
             ("Role", "Student/Mother/Mother", "-Mother:2 +Student:1"),
             ("Role", "Mère/Mère", "?Mère:2"),
             ("Status", "active/abgemeldet/", "+active:1 ?abgemeldet:1 +:1"),

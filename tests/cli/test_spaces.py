@@ -138,7 +138,7 @@ class SpaceTests(SpaceCase):
         self.assertEqual([*own["lido"], *own["seguindo"]], ["7B", "7B 1"])
 
     def test_class_list_omits_those_who_have_left(self):
-        self.run_as("ana", "space member 7A", "user,status\nbia,active\ncaio,on leave", status=1)
+        self.run_as("ana", "space member 7A", "user,status\nbia,active\ncaio,abroad", status=1)
         self.run_as("ana", "space member 7A", "user,status\nbia,deleted\nbia,active\ncaio,deleted")
         self.assertEqual(list(self.roster("7A")), ["ana", "bia"])
 
@@ -181,7 +181,7 @@ class SpaceTests(SpaceCase):
     def test_doubtful_groups_stop_a_command_until_the_user_chooses(self):
         self.run_as("ana", "create --private lab")
         for table, option in (
-            ("user,Perfil\nbia,Aluno\ncaio,Mãe", "--only Perfil=Aluno"),
+            ("user,Perfil\nbia,Aluno\ncaio,Madrinha", "--only Perfil=Aluno"),
             ("user,Role\nbia,Students\ncaio,Guardian", "--only Role=Students"),
         ):
             for line in "space member 7A", "space member 7A --yes", "channel lab member --yes":
@@ -242,7 +242,7 @@ class SpaceTests(SpaceCase):
         self.assertEqual(list(self.roster("7A")), ["ana", "bia", "caio"])
 
     def test_doubtful_groups_stop_a_command_that_cannot_choose(self):
-        self.run_as("ana", "group", "user,Perfil\nbia,Aluno\ncaio,Mãe", status=1)
+        self.run_as("ana", "group", "user,Perfil\nbia,Aluno\ncaio,Madrinha", status=1)
         self.assertIn("Perfil", self.screen.stderr_lines[-1])
         self.assertEqual(self.records("ana", "group"), [])
 
@@ -442,7 +442,7 @@ class SyncTests(SpaceCase):
             self.assertEqual(before - self.roster("Física").keys(), {removed})
 
     def test_doubtful_group_stops_it_despite_yes(self):
-        sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Avó", header="space,user,role,Perfil")
+        sync = partial(self.sync, "7A,bia,,Aluno 7A,caio,,Madrinha", header="space,user,role,Perfil")
         sync(status=1)
         (option,) = re.findall(r"--only \S+$", self.screen.stderr_lines[-1])
         self.assertEqual(self.records("ana", "space list --all"), [])
