@@ -132,7 +132,8 @@ export class SpaceDialog extends TabbedDialog {
     const hasLinks = reply?.links.length !== 0 && !isArchived;
     const mayReplace = hasLinks && !board.isRestricted;
     const replaces = element('input', { type: 'checkbox', id: 'replace-link', checked: mayReplace });
-    const webhooks = webhookOffer(lost, people.length === 1 ? people[0] : undefined);
+    const isOne = people.length === 1;
+    const webhooks = webhookOffer(lost, isOne ? people[0] : undefined);
     const send = async () => {
       for (const which of people) {
         await write('set', { user, channel: space, setting: 'papel', which, value: null, ...webhooks.fields() });
@@ -150,10 +151,11 @@ export class SpaceDialog extends TabbedDialog {
       await this.attempt(() => view.share(link));
     };
     const { title, list } = removalTexts(people, this.#titleOf(space));
-    const offer = element('label', { className: 'tick' }, replaces, say('replaceLink'));
+    const offer = element('label', { className: 'tick' }, replaces, say(isOne ? 'replaceLink' : 'replaceLinkForSeveral'));
     question({
       title,
-      help: say('removeHelp') + (shown?.settings.silencio_oculto ? `\n\n${sayCommon('removalIdentifies')}` : ''),
+      help: say(isOne ? 'removeHelp' : 'removeSeveralHelp')
+        + (shown?.settings.silencio_oculto ? `\n\n${sayCommon('removalIdentifies')}` : ''),
       details: [...list, ...warning, ...webhooks.details, ...(mayReplace ? [offer] : [])],
       button: sayCommon('remove'),
       isDestructive: true,

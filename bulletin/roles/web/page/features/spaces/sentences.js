@@ -19,6 +19,9 @@ export const say = spaceSentenceTable({
   removeHelp: 'They lose access to all its channels, and their account can’t join by link again. '
     + 'Their posts stay.',
   replaceLink: 'Also replace the invitation link, so that they can’t return under another name',
+  removeSeveralHelp: 'They lose access to all its channels, and their accounts can’t join by link again. '
+    + 'Their posts stay.',
+  replaceLinkForSeveral: 'Also replace the invitation link, so that they can’t return under other names',
   linksStopped: 'This space is archived, so its links don’t work.',
   onlyTeachersInvite: 'On this board, only teachers invite and add people. You can revoke a link here.',
   onlyTeachersReopen: 'This space is archived. Ask a teacher or an administrator to reopen it.',
