@@ -173,6 +173,31 @@ class ClassesTests(SchoolCase):
             ["member", "moderator", "owner", "owner"],
         )
 
+    def test_pasted_list_offers_to_remove_the_members_who_have_left(self):
+        self.write("marta", "set_roles", space="Física 7A", members=["moni"])
+        self.write("marta", "create_link", kind="join", space="Física 7A", key="k" * 22)
+        for user in "caio", "dora":
+            self.write(user, "settings")
+        marta = self.person("marta", size=PHONE)
+        marta.log_in_with_password(PASSWORD, "/#Física 7A")
+        click(marta, "#space-open")
+        rows = "ana;Left/bia;Withdrawn/moni;Transferred/moni;Active/caio;Active/dora;Left".replace("/", "\n")
+        marta.paste(marta.find("#space-members-names"), f"User;Status\n{rows}")
+        marta.expect_text("#space-members .inactive").to_match(r": .dora \(Left\).$")
+        marta.expect_text("#space-members .staying").to_match(r": .ana \(Left\); bia \(Withdrawn\). ")
+        self.check_screen(marta, "staying-members")
+        click(marta, ".remove-staying")
+        wait_for_texts(marta, "#question .affected li", ["ana", "bia"])
+        self.check_screen(marta, "remove-staying-members")
+        marta.confirm()
+        marta.find("#space .share")
+        click(marta, "#space [role=tab]")
+        marta.wait_until_gone("#space-members .staying")
+        click(marta, "#space-members .add > button")
+        marta.expect(lambda: self.write("marta", "space_members", space="Física 7A")["members"]).to_equal(
+            ["caio", "moni"]
+        )
+
     def test_back_closes_one_dialog_at_a_time_and_stops_a_batch(self):
         head = self.head
         head.log_in_with_password(PASSWORD)

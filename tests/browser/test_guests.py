@@ -13,6 +13,9 @@ from tests.browser.school_case import SchoolCase
 
 LAPTOP, PHONE = (1280, 720), (360, 700)
 SECRET = "Salaries rise in May"
+OFFERED = (
+    "return [...document.querySelectorAll('dialog[open] [role=option]')].map((each) => each.dataset.user)"
+)
 SET_VALUE = "arguments[0].value = arguments[1]"  # what must be typed into a date depends on the locale
 
 
@@ -145,12 +148,14 @@ class GuestTests(SchoolCase):
         self.tokens["vera"] = None
         self.write("vera", "login", password=PASSWORD, invite=invitation("project-01"))
         link = f"/#invite={invitation('project-01', 'project-02')}"
+        self.write("root", "set", channel="project-02", setting="titulo", value="Apollo")
         visitor = self.person("vera", language="en", size=PHONE)
         for needs_login in True, False:
             visitor.open(link)
             if needs_login:
+                visitor.expect_text("#login-form .muted").to_contain("#project-01, #Apollo")
                 log_in(visitor)
-            visitor.expect_text("#existing-guest").to_contain("project-02")
+            visitor.expect_text("#existing-guest").to_contain("Apollo")
             visitor.expect_text("#existing-guest").not_to_contain("project-01")
             self.check_screen(visitor, "existing-guest")
             click(visitor, "#existing-guest button")
@@ -173,6 +178,53 @@ class GuestTests(SchoolCase):
         self.check_screen(visitor, "guest-without-channels")
         self.write("root", "set", channel="general", setting="papel", which="vera", value="membro")
         visitor.expect_text("#home .empty").to_contain("mentions")
+
+    def test_everybody_sees_an_end_coming_and_nobody_is_offered_an_ended_guest(self):
+        head, key, now = self.head, secrets.token_urlsafe(), int(time.time())
+        self.write("root", "create_link", kind="invite", key=key, guest=True, channels=["general"])
+        for guest, days in ("ada", 30), ("vera", 3), ("veit", -1):
+            self.tokens[guest] = None
+            self.tokens[guest] = self.write(guest, "login", password=PASSWORD, invite=key)["token"]
+            self.write("root", "set", setting="visitante_ate", which=guest, value=now + days * 86_400)
+        visitor = self.person("vera", language="en", size=PHONE)
+        visitor.open("/#general")
+        log_in(visitor)
+        visitor.find("#guest-end-notice")
+        self.check_screen(visitor, "end-is-near")
+        click(visitor, "#guest-end-notice button", "#guests-open", "#members .rows .danger")
+        visitor.expect_text("#question").to_contain("guest")
+        self.check_screen(visitor, "guest-leaves")
+        visitor.expect_all("#guest-end-notice").to_be_absent()
+
+        fill(head, "#text", "@ve")
+        wait_for_texts(head, "#names bdi", ["vera"])
+        click(head, "#guests-open")
+        head.expect_text("#members li:has([data-user=veit])").to_contain("ended")
+        self.check_screen(head, "ended-in-roster")
+        self.close_dialogs()
+        click(head, "#new-message-open")
+        fill(head, "#recipients", "ve")
+        head.expect(lambda: head.run(OFFERED)).to_equal(["vera"])
+        head.press("it,")
+        head.expect_text("#new-message .report .left-out").to_contain("ended")
+        self.check_screen(head, "ended-in-picker")
+        self.close_dialogs()
+        click(head, "#invite-shortcut", "#tab-people")
+        wait_for_texts(head, "#people-list .names bdi", ["root", "vera", "ada", "veit"])
+        head.expect_text("#people-list li:nth-child(2)").to_contain("soon")
+        self.check_screen(head, "ends-soon")
+
+    def test_link_that_creates_no_accounts_promises_none(self):
+        members, join = secrets.token_urlsafe(), secrets.token_urlsafe()
+        self.write("root", "create_link", kind="invite", key=members)
+        self.tokens["ana"] = None
+        self.tokens["ana"] = self.write("ana", "login", password=PASSWORD, invite=members)["token"]
+        self.write("ana", "create_space", space="Journal Club")
+        self.write("ana", "create_link", kind="join", space="Journal Club", key=join)
+        newcomer = self.person("sam", language="en", size=PHONE)
+        newcomer.open(f"/#join={join}")
+        newcomer.expect_text("#login-form .muted").to_contain("Journal Club")
+        newcomer.expect_text("#login-form .muted").not_to_contain("guest")
 
     def test_removal_replaces_a_guests_invitation_with_one_of_the_same_terms(self):
         head, key = self.head, secrets.token_urlsafe()

@@ -10,7 +10,7 @@ import { fold } from '../../basics/text.js';
 import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
-import { admitsGuests } from '../../model/names/guests.js';
+import { admitsGuests, isEndedGuest } from '../../model/names/guests.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
 import { ignoreFailure } from '../../state/people-requests.js';
@@ -22,7 +22,7 @@ import { question } from '../../widgets/question.js';
 import { unsentAfterLeaving } from '../../widgets/waiting-posts.js';
 import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
 import { removeFromSpace, rosterTitle, staffWarning } from '../../widgets/space-buttons.js';
-import { say as sayOfModeration } from '../person/moderation.js';
+import { removalTexts, say as sayOfModeration } from '../person/moderation.js';
 import { say as sayOfReports } from '../reports/sentences.js';
 import { attempt, onSubmit } from './forms.js';
 import { say as sayOfChannels } from './sentences.js';
@@ -65,6 +65,11 @@ export class Roster {
     // Adding a moderator again would demote them.
     this.toAdd = picker('members', true, (user) => Object.hasOwn(source.settings.papel ?? {}, user), {
       enrols: true,
+      members: {
+        loadAll: () => this.#loadAll(),
+        roleOf: (/** @type {string} */ user) => source.settings.papel?.[user],
+        askToRemove: (/** @type {string[]} */ users) => this.#remove(...users),
+      },
       fetchRemoved: async () =>
         (source.settings.espaco ? (await read('space_members', { space: source.settings.espaco })).removed : []),
     });
@@ -115,6 +120,7 @@ export class Roster {
   show() {
     const { board, source: { moderates, settings } } = this.view;
     this.#showMembers();
+    this.toAdd.followMembers();
     const until = settings.silenciado ?? {};
     const muted = byDisplayName(Object.keys(until).filter((user) => until[user] > Date.now() / 1000));
     this.muted.hidden = !moderates && !muted.length;
@@ -207,17 +213,20 @@ export class Roster {
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(user) }) },
       ...Object.entries(ROLES).slice(0, highest + 1).map(([value, name]) =>
         element('option', { value, defaultSelected: value === role },
-          value === 'membro' && this.#isGuest(user) ? title : say(name))));
+          value === 'membro' && this.#isGuest(user) ? sayOfNames('guest') : say(name))));
     select.onchange = () => {
       this.#askToChangeRole(user, role, /** @type {Role} */ (select.value));
       select.value = role; // an accepted role gets a new row
     };
-    return personRow(user, this.#isGuest(user) && role === 'membro' ? '' : title, select, remove);
+    const isInMenu = role === 'membro' && title === sayOfNames('guest');
+    return personRow(user, isInMenu ? '' : title, select, remove);
   }
 
   /** @type {(user: string) => string} */
-  #titleOf = (user) =>
-    (isTeacher(this.view.board.profiles.get(user)) ? sayOfNames('teacher') : this.#isGuest(user) ? sayOfNames('guest') : '');
+  #titleOf = (user) => {
+    if (isEndedGuest(user)) return sayOfNames('accessEnded');
+    return isTeacher(this.view.board.profiles.get(user)) ? sayOfNames('teacher') : this.#isGuest(user) ? sayOfNames('guest') : '';
+  };
 
   /** @type {(user: string) => boolean} */
   #isGuest = (user) => Boolean(this.view.board.profiles.get(user)?.guest);
@@ -252,18 +261,20 @@ export class Roster {
     return personRow(user, time, ...controls);
   }
 
-  /** @param {string} user */
-  async #remove(user) {
+  /** @param {string[]} users */
+  async #remove(...users) {
     const { board, source: { channel, settings } } = this.view;
-    if (settings.espaco) return removeFromSpace(channel, user);
-    const webhooks = webhookOffer(await fetchLostWebhooks(user, channel), user);
-    const send = () => this.#set(channel, 'papel', user, null, webhooks.fields());
-    const losesOnlyRole = !settings.privado && !this.#isGuest(user) && !webhooks.details.length;
+    if (settings.espaco) return removeFromSpace(channel, ...users);
+    const webhooks = webhookOffer(await fetchLostWebhooks(users, channel), users.length === 1 ? users[0] : undefined);
+    const send = async () => {
+      for (const user of users) await this.#set(channel, 'papel', user, null, webhooks.fields());
+    };
+    const losesOnlyRole = !settings.privado && !users.some(this.#isGuest) && !webhooks.details.length;
     if (losesOnlyRole) return attempt(this.members, this.view, send);
-    const names = { name: displayName(user), channel: rosterTitle(board, channel) };
+    const { title, list } = removalTexts(users, rosterTitle(board, channel));
     const help = settings.silencio_oculto ? say('removalIdentifies') : '';
-    question({ title: sayOfModeration('removeQuestion', names), help, button: say('remove'), send,
-      details: webhooks.details, isDestructive: true });
+    question({ title, help, button: say('remove'), send,
+      details: [...list, ...webhooks.details], isDestructive: true });
   }
 
   /** Says what becomes of the user's join links if they leave. A failed request must not keep them in. */
@@ -283,10 +294,12 @@ export class Roster {
     const { papel: roles = {}, espaco: space } = settings;
     const owners = Object.keys(roles).filter((user) => roles[user] === 'dono');
     const isLastOwner = owners.length === 1 && owners[0] === board.user;
+    const guestHelp = board.settings.visitante && sayOfChannels('guestLeaveHelp');
     const details = await Promise.all([staffWarning(board, settings, board.user), this.#linkNote()]);
     question({
       title: say('leaveQuestion', { name: rosterTitle(board, channel) }),
-      help: isLastOwner ? say('lastOwnerHelp') : space ? sayOfChannels('leaveSpaceHelp') : say('leaveHelp'),
+      help: [isLastOwner && say('lastOwnerHelp'), guestHelp].filter(Boolean).join(' ')
+        || (space ? sayOfChannels('leaveSpaceHelp') : say('leaveHelp')),
       details: [...details.flat(), ...unsentAfterLeaving(board, channel)],
       button: say('leaveChannel'),
       isDestructive: true,

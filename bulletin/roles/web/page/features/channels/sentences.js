@@ -42,6 +42,7 @@ export const say = spaceSentenceTable({
   deleteSpaceHelp: 'The first channel can only be deleted with the space, and all its other channels.',
   leftOut: 'Everybody was added except {names}. Send them the join link, or ask an administrator.',
   leftOutOfChannel: 'Everybody was added except {names}. Ask an administrator to add them.',
+  guestLeaveHelp: 'As a guest, you will lose access to it. You can’t return unless somebody lets you in again.',
   notForGuest: 'As a guest, you can read only the channels to which an owner has added you.',
   guestWithoutChannels: 'You are a guest, and nobody has added you to a channel yet.',
   publicWithGuests: 'All members of the board can read it, and the guests who were added.',
