@@ -1,14 +1,14 @@
 """The ``bot`` command, which adds, lists and revokes bot accounts."""
 
 import json
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from bulletin.cli.parser import Argument, command
+from bulletin.cli.parser import Argument, command, run_subcommand, subcommand
 from bulletin.core.board.settings import BOTS_RESERVED
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
-from bulletin.runtime.errors import UsageError
 
 if TYPE_CHECKING:
     from bulletin.cli.command_runner import CommandRunner
@@ -16,37 +16,7 @@ if TYPE_CHECKING:
 SNIPPET_FILE: Final = Path(__file__).with_name("bot_program.txt")
 """The page shows the same program (``features/bots/snippet.js``)."""
 
-
-@command(
-    "bot",
-    N_(
-        "'add NAME' creates a bot account, and prints a program with its token. 'list' shows your bots, and "
-        "'revoke NAME' ends a token. Administrators can 'reserve' adding bots to themselves, and 'allow' it "
-        "again."
-    ),
-    Argument(N_("ACTION"), "action", optional=True),
-    Argument(N_("NAME"), "name", optional=True),
-    needs_user=True,
-)
-async def bot(client: CommandRunner, action: str | None, name: str | None) -> None:
-    board, show = client.board, client.show
-    name = name if name is None or client.options["exact"] else normalize_name(name)
-    match (action or "list").lower(), name:
-        case "add", str():
-            await _add(client, name)
-        case "list", None:
-            await _list(client)
-        case "revoke", str():
-            await board.revoke_bot(name)
-            show.result([show.translate(N_("The bot's token was revoked."))], name=name)
-        case "reserve", None:
-            await board.set(BOTS_RESERVED, True)
-            show.result([show.translate(N_("Only administrators can add bots now."))], reserved=True)
-        case "allow", None:
-            await board.set(BOTS_RESERVED, None)
-            show.result([show.translate(N_("Every member can add bots now."))], reserved=False)
-        case _:
-            raise UsageError(N_("use one of: add NAME, list, revoke NAME, reserve, allow"))
+_NAME: Final = Argument(N_("NAME"), "name")
 
 
 async def _add(client: CommandRunner, name: str) -> None:
@@ -72,3 +42,34 @@ async def _list(client: CommandRunner) -> None:
         show.result([line], name=each.name, owner=each.owner, revoked=each.is_revoked)
     if not bots:
         show.notice(N_("You have no bots."))
+
+
+async def _revoke(client: CommandRunner, name: str) -> None:
+    await client.board.revoke_bot(name)
+    client.show.result([client.show.translate(N_("The bot's token was revoked."))], name=name)
+
+
+async def _reserve(client: CommandRunner, *, reserved: bool) -> None:
+    await client.board.set(BOTS_RESERVED, reserved or None)
+    message = (
+        N_("Only administrators can add bots now.") if reserved else N_("Every member can add bots now.")
+    )
+    client.show.result([client.show.translate(message)], reserved=reserved)
+
+
+@command(
+    "bot",
+    "",
+    children=(
+        subcommand("list", _list, N_("list your bots"), aliases=("",)),
+        subcommand("add", _add, N_("create a bot account, and print a program with its token"), _NAME),
+        subcommand("revoke", _revoke, N_("revoke a bot's token"), _NAME),
+        subcommand("reserve", partial(_reserve, reserved=True), N_("let only administrators add bots")),
+        subcommand("allow", partial(_reserve, reserved=False), N_("let every member add bots")),
+    ),
+    needs_user=True,
+)
+async def bot(client: CommandRunner, **parameters: Any) -> int | None:
+    if "name" in parameters and not client.options["exact"]:
+        parameters["name"] = normalize_name(parameters["name"])
+    return await run_subcommand(client, **parameters)

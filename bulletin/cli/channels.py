@@ -1,19 +1,18 @@
 """The commands that list users and channels, and create and change channels."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
+from typing import Any, Final
 
-from bulletin.cli import (
-    members,
-    moderation,
-)
-from bulletin.cli.arguments import CHANNEL, LOCAL
+from bulletin.cli import members, moderation
+from bulletin.cli.arguments import CHANNEL, LOCAL, REPEATED_TEXT
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.consequences import Question
 from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.lists.options import NAME_COLUMNS, ONLY
-from bulletin.cli.members import read_list_from_stdin
-from bulletin.cli.parser import YES, Argument, command
+from bulletin.cli.members import KEEP_WEBHOOKS, read_list_from_stdin
+from bulletin.cli.moderation import DELETE_RECENT
+from bulletin.cli.parser import YES, Argument, Command, command, run_subcommand, subcommand
 from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
 from bulletin.cli.spaces import trash
@@ -107,49 +106,40 @@ async def _confirm(client: CommandRunner, question: Question, *, yes: bool) -> N
         await client.confirm(N_("Continue? [y/N]"))
 
 
-@command(
-    "channel",
-    N_(
-        "Shows a channel's topic, members and permissions. With one of these commands, applies that change first."
-    ),
-    CHANNEL,
-    Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=(YES, ONLY, NAME_COLUMNS, members.KEEP_WEBHOOKS, moderation.KEEP_GUEST, moderation.DELETE_RECENT),
-    actions=moderation.CHANNEL_ACTIONS,
-)
-async def channel(
+async def _change(
+    change: str,
     client: CommandRunner,
     channel: str,
-    words: tuple[str, ...],
     *,
-    yes: bool,
-    only: Mapping[str, set[str]] | None,
-    columns: list[str] | None,
-    keep_webhooks: bool,
-    keep_guest: tuple[str, ...] | None,
-    delete_recent: bool,
+    users: Sequence[str] = (),
+    yes: bool = False,
+    only: Mapping[str, set[str]] | None = None,
+    columns: list[str] | None = None,
+    keep_webhooks: bool = False,
+    keep_guest: Sequence[str] | None = None,
+    delete_recent: bool = False,
+    **values: Any,
 ) -> None:
-    change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
-    if users == ["-"] and not values:
+    if users == ("-",):
         users = [read_list_from_stdin(client.show) + "\n"]
-    if change == "private":
-        users = list(keep_guest or ())
+    users = [values["USER"]] if "USER" in values else keep_guest or users
+    if "TEXT" in values:
+        values["TEXT"] = " ".join(values["TEXT"])
     author = await moderation.author_to_delete(client, change, users) if delete_recent else ""
-    if change in {"trash", "delete"}:
-        await (trash.trash_channel if change == "trash" else _delete)(client, channel, yes=yes)
-        return
-    if change:
-        choice = TableChoice(only or {}, columns or ())
-        confirm = partial(_confirm, client, yes=yes)
-        await moderation.apply_subcommand(
-            client, channel, change, values, users, choice, confirm=confirm, keep_webhooks=keep_webhooks
-        )
-        if author:
-            await moderation.delete_recent(client, author)
+    choice, confirm = TableChoice(only or {}, columns or ()), partial(_confirm, client, yes=yes)
+    await moderation.apply_subcommand(
+        client, channel, change, values, users, choice, confirm=confirm, keep_webhooks=keep_webhooks
+    )
+    if author:
+        await moderation.delete_recent(client, author)
+    await _show(client, channel, was_changed=True)
+
+
+async def _show(client: CommandRunner, channel: str, *, was_changed: bool = False) -> None:
     try:
         settings = await client.board.settings(channel)
     except Refused as refused:
-        if not words or refused.refusal.code not in {Code.FORBIDDEN, Code.NO_SUCH_CHANNEL}:
+        if not was_changed or refused.refusal.code not in {Code.FORBIDDEN, Code.NO_SUCH_CHANNEL}:
             raise
         # An administrator has changed a private channel from outside, or a member has left it.
         # A group conversation is deleted when its last member leaves.
@@ -159,3 +149,81 @@ async def channel(
     name, now = client.board.spelled(channel), client.now().wall
     lines = moderation.describe_channel(client.show.language, name, settings, now)
     client.show.result(lines, channel=name, **settings)
+
+
+_USER: Final = Argument(N_("USER"), "USER")
+_USERS: Final = Argument(N_("USER"), "users", many=True)
+_TEXT: Final = Argument(N_("TEXT"), "TEXT", many=True)
+_NUMBER: Final = Argument(N_("NUMBER"), "NUMBER")
+_ROLE_OPTIONS: Final = ONLY, NAME_COLUMNS, KEEP_WEBHOOKS
+_KEEP_GUEST: Final = Option(
+    "keep-guest", REPEATED_TEXT, N_("a guest who stays in the channel; repeat it for more")
+)
+
+
+def _declare(name: str, summary: str, *parameters: Argument | Option, run: Any = None) -> Command:
+    """Declare a subcommand of ``channel``, with its arguments and options. By default, it changes a setting."""
+    arguments = (each for each in parameters if isinstance(each, Argument))
+    options = tuple(each for each in parameters if isinstance(each, Option))
+    run = run or partial(_change, name)
+    return subcommand(name, run, summary, *arguments, options=options, ignores=(YES, *_ROLE_OPTIONS))
+
+
+SUBCOMMANDS: Final = (
+    _declare("show", N_("show the channel's topic, members and permissions"), run=_show),
+    _declare("topic", N_("set the channel's topic; '' removes it"), _TEXT),
+    _declare("title", N_("set the channel's display name; '' removes it"), _TEXT),
+    _declare("archive", N_("make the channel read-only")),
+    _declare("unarchive", N_("make the channel writable again")),
+    _declare(
+        "trash", N_("move the channel to the trash, where it stays for 30 days"), YES, run=trash.trash_channel
+    ),
+    _declare("delete", N_("permanently delete the channel with all its posts"), YES, run=_delete),
+    _declare("private", N_("only members can read and write"), YES, _KEEP_GUEST),
+    _declare("public", N_("everybody can read and write"), YES),
+    _declare("announcements", N_("only owners, moderators and webhooks can post; everybody can react")),
+    _declare("threads", N_("show only the first post of each thread, for questions or incidents")),
+    _declare("discussion", N_("an ordinary channel again, neither for announcements nor threaded")),
+    _declare(
+        "mention-all", N_("choose who may use @all: everybody or moderators"), Argument(N_("WHO"), "WHO")
+    ),
+    _declare("member", N_("add users as members"), _USERS, *_ROLE_OPTIONS),
+    _declare(
+        "moderator",
+        N_("make a user a moderator, who can delete posts, mute users and set the topic"),
+        _USERS,
+        *_ROLE_OPTIONS,
+    ),
+    _declare(
+        "owner", N_("make a user an owner, who can also manage members and roles"), _USERS, ONLY, NAME_COLUMNS
+    ),
+    _declare("remove", N_("remove a user's membership or role"), _USERS, *_ROLE_OPTIONS, DELETE_RECENT),
+    _declare(
+        "mute",
+        N_("mute a user for a time, such as 10m, 2h or 1d"),
+        _USER,
+        Argument(N_("TIME"), "TIME"),
+        DELETE_RECENT,
+    ),
+    _declare("ban", N_("ban a user from posting"), _USER, DELETE_RECENT),
+    _declare("unmute", N_("let a muted or banned user post again"), _USER),
+    _declare("unban", N_("let a muted or banned user post again"), _USER),
+    _declare(
+        "keep-days", N_("permanently delete posts after this many days; 0 keeps all posts"), _NUMBER, YES
+    ),
+    _declare(
+        "keep-posts",
+        N_("keep only this many of the newest posts, and permanently delete the rest; 0 keeps all posts"),
+        _NUMBER,
+        YES,
+    ),
+)
+
+command(
+    "channel",
+    N_(
+        "Shows a channel's topic, members and permissions. With one of these commands, applies that change first."
+    ),
+    CHANNEL,
+    children=SUBCOMMANDS,
+)(run_subcommand)

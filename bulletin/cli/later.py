@@ -6,7 +6,6 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.arguments import AT, CHANNEL, NUMBER, OLDER, POST_TEXT, WEEKLY, limit_option
-from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import (
     CONTINUATION_PREFIX,
     DETAIL_INDENT,
@@ -16,7 +15,7 @@ from bulletin.cli.output import (
     show_post,
     shown_name,
 )
-from bulletin.cli.parser import Argument, command, subcommand
+from bulletin.cli.parser import Argument, command, run_subcommand, subcommand
 from bulletin.cli.times import describe_time, read_time
 from bulletin.client.api import Board
 from bulletin.core.errors import N_
@@ -129,7 +128,7 @@ async def send_now(host: CommandContext, number: int) -> None:
     host.show.posted(N_("Sent to {stream} as #{seq}."), posted.stream, posted)
 
 
-@command(
+command(
     "scheduled",
     N_("Lists the posts and reminders that wait. Nobody else sees them. To schedule a post, use post --at."),
     children=(
@@ -146,10 +145,7 @@ async def send_now(host: CommandContext, number: int) -> None:
     ),
     needs_user=True,
     lists_channels=True,
-)
-async def scheduled(client: CommandRunner, **parameters: Any) -> None:
-    assert client.options.subcommand is not None
-    await client.options.subcommand.run(client, **parameters)
+)(run_subcommand)
 
 
 @command("unschedule", "", SCHEDULED_NUMBER, needs_user=True, lists_channels=True)

@@ -1,17 +1,14 @@
-"""The subcommands of ``channel``, which change a channel's settings, and the display of those settings."""
+"""Changes and describes a channel's settings, for the ``channel`` command and for the chat."""
 
 import re
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
-from bulletin.cli.arguments import REPEATED_TEXT
 from bulletin.cli.consequences import ASKING_SUBCOMMANDS, Question, question_for
 from bulletin.cli.lists.groups import TableChoice
-from bulletin.cli.lists.options import NAME_COLUMNS, ONLY
-from bulletin.cli.members import KEEP_WEBHOOKS, reporting_demoted_bots, resolve_people, set_roles
+from bulletin.cli.members import reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
-from bulletin.cli.parser import YES, Action, CommandParser
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
@@ -44,9 +41,6 @@ from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option, integer
 from bulletin.transport.endpoints import quote_input
 
-_USER: Final = (N_("USER"),)
-USERS: Final = (N_("USER…"),)
-
 DELETE_RECENT: Final = Option(
     "delete-recent",
     FLAG,
@@ -54,42 +48,6 @@ DELETE_RECENT: Final = Option(
         "when an administrator mutes or removes a user: delete their posts of the last 24 hours, in all channels"
     ),
 )
-
-KEEP_GUEST: Final = Option(
-    "keep-guest", REPEATED_TEXT, N_("with private: a guest who stays in the channel; repeat it for more")
-)
-
-CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
-    "topic": ((N_("TEXT"),), N_("set the channel's topic; '' removes it")),
-    "title": ((N_("TEXT"),), N_("set the channel's display name; '' removes it")),
-    "archive": ((), N_("make the channel read-only")),
-    "unarchive": ((), N_("make the channel writable again")),
-    "trash": ((), N_("move the channel to the trash, where it stays for 30 days")),
-    "delete": ((), N_("permanently delete the channel with all its posts")),
-    "private": ((), N_("only members can read and write")),
-    "public": ((), N_("everybody can read and write")),
-    "announcements": ((), N_("only owners, moderators and webhooks can post; everybody can react")),
-    "threads": ((), N_("show only the first post of each thread, for questions or incidents")),
-    "discussion": ((), N_("an ordinary channel again, neither for announcements nor threaded")),
-    "mention-all": ((N_("WHO"),), N_("choose who may use @all: everybody or moderators")),
-    "member": (USERS, N_("add users as members")),
-    "moderator": (USERS, N_("make a user a moderator, who can delete posts, mute users and set the topic")),
-    "owner": (USERS, N_("make a user an owner, who can also manage members and roles")),
-    "remove": (USERS, N_("remove a user's membership or role")),
-    "mute": ((N_("USER"), N_("TIME")), N_("mute a user for a time, such as 10m, 2h or 1d")),
-    "ban": (_USER, N_("ban a user from posting")),
-    "unmute": (_USER, N_("let a muted or banned user post again")),
-    "unban": (_USER, N_("let a muted or banned user post again")),
-    "keep-days": (
-        (N_("NUMBER"),),
-        N_("permanently delete posts after this many days; 0 keeps all posts"),
-    ),
-    "keep-posts": (
-        (N_("NUMBER"),),
-        N_("keep only this many of the newest posts, and permanently delete the rest; 0 keeps all posts"),
-    ),
-}
-"""The arguments and the description of each subcommand."""
 
 RECEIPTS_NOTICE: Final = N_("The owners and moderators of {channel} can see how far each member has read it.")
 
@@ -116,44 +74,6 @@ _MAY_MENTION_ALL: Final = {"everybody": True, "todos": True, "moderators": None,
 _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 
-_OPTIONS_BY_SUBCOMMAND: Final = {
-    **dict.fromkeys(("trash", "delete", *ASKING_SUBCOMMANDS), (YES.name,)),
-    "private": (YES.name, KEEP_GUEST.name),
-    **dict.fromkeys(("member", "moderator"), (ONLY.name, NAME_COLUMNS.name, KEEP_WEBHOOKS.name)),
-    "owner": (ONLY.name, NAME_COLUMNS.name),
-    **dict.fromkeys(("mute", "ban"), (DELETE_RECENT.name,)),
-    "remove": (ONLY.name, NAME_COLUMNS.name, DELETE_RECENT.name, KEEP_WEBHOOKS.name),
-}
-CHANNEL_ACTIONS: Final = tuple(
-    Action(name, summary, arguments, _OPTIONS_BY_SUBCOMMAND.get(name, ()))
-    for name, (arguments, summary) in CHANNEL_SUBCOMMANDS.items()
-)
-
-
-def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str, dict[str, str], list[str]]:
-    """Parse a subcommand, and return its name, its arguments by placeholder, and the users it applies to.
-
-    :param words: the words that follow the channel's name.
-    :raises UsageError: the words are not a valid subcommand.
-    """
-    change, *words = words
-    change = change.lower()
-    if change not in CHANNEL_SUBCOMMANDS:
-        raise program.unknown_command_error(change, CHANNEL_SUBCOMMANDS)
-    arguments, _ = CHANNEL_SUBCOMMANDS[change]
-    if arguments == ("TEXT",) and words:
-        words = [" ".join(words)]
-    if arguments == USERS and words:
-        return change, {}, words
-    if len(words) != len(arguments):
-        usage = map(program.language.translate, ("CHANNEL", change, *arguments))
-        raise UsageError(
-            N_("type it like this: {usage}"), usage=f"{program.runnable_command} {' '.join(usage)}".strip()
-        )
-    values = dict(zip(arguments, words, strict=True))
-    return change, values, [values["USER"]] if "USER" in values else []
-
-
 async def apply_subcommand(
     host: CommandContext,
     channel: str,
@@ -165,9 +85,10 @@ async def apply_subcommand(
     confirm: Callable[[Question], Awaitable[None]],
     keep_webhooks: bool = False,
 ) -> None:
-    """Change a channel. ``change``, ``values`` and ``users`` are the result of `parse_subcommand`.
+    """Apply a subcommand of ``channel``.
 
-    :param users: for ``private``, the guests who stay.
+    :param values: its arguments, by placeholder.
+    :param users: those whom it applies to. For ``private``, the guests who stay.
     :param confirm: is called if there is something to ask, and raises unless the user agrees.
     """
     board = host.board
@@ -201,7 +122,7 @@ async def author_to_delete(host: CommandContext, change: str, users: Sequence[st
     """Return whose posts `DELETE_RECENT` deletes. Call it before the subcommand, so that a refusal changes nothing."""
     if change == "remove":  # which also takes lists and display names
         users = [person.name for person in await resolve_people(host, users, removes=True)]
-    if change not in {"mute", "ban", "remove"} or len(users) != 1:
+    if len(users) != 1:
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
     if not (await host.board.settings(mine=True))[ADMINISTRATOR]:
         raise UserError(N_("Nothing was changed, because only administrators can use --delete-recent."))

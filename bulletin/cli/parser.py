@@ -6,7 +6,7 @@ A command is a coroutine that `bulletin.cli.catalogue` lists, decorated with `co
 
 import os
 import sys
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from importlib import import_module
 from typing import Any, ClassVar, Final
 
@@ -41,6 +41,9 @@ YES: Final = Option("yes", FLAG, N_("confirm the action; any further question ge
 
 DRY_RUN: Final = Option("dry-run", FLAG, N_("only show what would change"))
 
+_SAFEGUARDS: Final = frozenset({DRY_RUN.name, "unless-in-use"})
+"""The options that hold a change back. A subcommand that lacks one refuses even its variable."""
+
 
 @attrs.frozen
 class Argument:
@@ -67,23 +70,6 @@ class Argument:
 
 
 @attrs.frozen
-class Action:
-    """The help of a subcommand that follows a name, as ``mute`` does in ``user NAME mute TIME``.
-
-    :param placeholders: those of its arguments.
-    :param options: the names of the command's options that it takes.
-    """
-
-    name: str
-    summary: str
-    placeholders: Sequence[str] = ()
-    options: Sequence[str] = ()
-
-    def usage(self, language: Language) -> str:
-        return " ".join(map(language.translate, self.placeholders))
-
-
-@attrs.frozen
 class Command:
     """The declaration of a command.
 
@@ -101,9 +87,11 @@ class Command:
     :param needs_proxy: whether it subscribes to new posts at the proxy.
     :param lists_channels: whether its output names channels that were not typed, and so needs their spaces.
     :param covers_channel: whether its result covers a whole channel, and so could pass for a whole space's.
-    :param children: the subcommands that its first argument chooses from. The first is the default. ``run``
-        receives the chosen one's parameters, and finds it in `CommandParser.subcommand`.
-    :param actions: the subcommands that its second argument chooses from. ``run`` parses these itself.
+    :param children: its subcommands, whose name follows its own arguments. The first is the default. ``run``
+        receives the chosen one as ``subcommand``, with that one's parameters. A subcommand may be named after
+        its first option, such as ``--latest-space``. That option then replaces the arguments and the name.
+    :param ignores: options of other subcommands that this one accepts, because scripts pass them to all alike.
+    :param splits_words: whether a word with spaces counts as several, as in the chat.
     :param too_many_arguments: a custom error message for too many arguments.
     """
 
@@ -123,7 +111,8 @@ class Command:
     lists_channels: bool = False
     covers_channel: bool = False
     children: tuple[Command, ...] = ()
-    actions: tuple[Action, ...] = ()
+    ignores: tuple[Option, ...] = ()
+    splits_words: bool = False
     too_many_arguments: str | None = None
 
     @property
@@ -141,14 +130,51 @@ class Command:
         """Return each subcommand's name, and its arguments with its summary."""
         return [
             (each.name, ": ".join(filter(None, (each.usage(language), language.translate(each.summary)))))
-            for each in self.children or self.actions
+            for each in self.children
         ]
 
     def usage(self, language: Language) -> str:
-        if self.children:
-            placeholder = language.translate(N_("COMMAND"))
-            return f"[{placeholder}…]"
-        return " ".join(argument.placeholder(language) for argument in self.arguments)
+        choice = [Argument(N_("COMMAND"), "", optional=True, many=True)] if self.children else []
+        return " ".join(argument.placeholder(language) for argument in (*self.arguments, *choice))
+
+    def words_for(self, child: Command, language: Language) -> str:
+        """Return the words that choose a subcommand, such as ``CHANNEL topic``."""
+        if child.name.startswith("--"):
+            return (
+                child.name if child.options[0].kind.flag else f"{child.name} {language.translate(N_('FILE'))}"
+            )
+        return " ".join((*(language.translate(each.name) for each in self.arguments), child.name))
+
+    def parse_subcommand(
+        self, words: Sequence[str], language: Language, line: str, chosen: Command | None = None
+    ) -> dict[str, Any]:
+        """Like `parse_arguments`, for a command with subcommands. The key ``subcommand`` has the chosen one.
+
+        :param chosen: the subcommand that an option has chosen.
+        """
+        words, count, values = (
+            " ".join(words).split() if self.splits_words else words,
+            len(self.arguments),
+            {},
+        )
+        if chosen is None:
+            values = self.parse_arguments(words[:count], language, line)
+            name, *words = words[count:] or [self.children[0].name]
+            named = [each for each in self.children if not each.name.startswith("--")]
+            chosen = next((each for each in named if name.lower() in (each.name, *each.aliases)), None)
+            if chosen is None:
+                raise UsageError(
+                    N_("unknown command {command}. Did you mean {near}?")
+                    if (near := closest_match(name.strip().lower(), [each.name for each in named]))
+                    else N_("{command} is not one of the commands {names}"),
+                    command=quote_input(name),
+                    near=near,
+                    names=", ".join(each.name for each in named),
+                )
+        elif not any(words[:count]):  # A script passes an empty name for none.
+            words = []
+        line = f"{line} {self.words_for(chosen, language)}"
+        return values | chosen.parse_arguments(words, language, line) | {"subcommand": chosen}
 
     def defaults(self) -> dict[str, Any]:
         """Return the default values of the command's arguments and options, by parameter name."""
@@ -166,6 +192,23 @@ class Command:
         if self.takes_text:
             about += " " + language.translate(N_("If TEXT is -, it is read from standard input."))
         return about
+
+    def check_combination(self, parameters: Mapping[str, Any], language: Language) -> None:
+        """Refuse an option that lacks what it needs, or comes with something that it excludes."""
+        labels = {each.key: language.translate(each.name) for each in self.arguments}
+        labels |= {each.name: f"--{each.name}" for each in self.options}
+
+        def is_given(name: str) -> bool:
+            value = parameters[name.replace("-", "_")]
+            return value is not False and value not in (None, "", ())  # The number 0 counts.
+
+        for option in (each for each in self.options if is_given(each.name)):
+            if option.needs and not is_given(option.needs):
+                message = N_("--{option} works only with {other}")
+                raise UsageError(message, option=option.name, other=labels[option.needs])
+            if other := next(filter(is_given, option.excludes), None):
+                message = N_("use either --{option} or {other}, not both")
+                raise UsageError(message, option=option.name, other=labels[other])
 
     def parse_arguments(self, words: Sequence[str], language: Language, line: str) -> dict[str, Any]:
         """Parse the positional arguments, and return their values by key.
@@ -230,6 +273,11 @@ def subcommand(
 ) -> Command:
     """Declare one of a command's ``children``. `Command` has the parameters."""
     return Command(run, name, summary, arguments=arguments, **fields)
+
+
+async def run_subcommand(host: Any, subcommand: Command, **parameters: Any) -> int | None:
+    """Run the chosen subcommand. This is the coroutine of a command that has nothing to prepare for it."""
+    return await subcommand.run(host, **parameters)
 
 
 def load_command(entry: Entry) -> Command:
@@ -304,27 +352,28 @@ class CommandParser(ProgramOptions):
         _, surplus = self.split(trailing, table)
         return self.words if surplus else [*self.words[: -len(rest)], *trailing, *arguments]
 
-    def _find_child(self, command: Command, name: str) -> Command:
-        children = {each.name: each for each in command.children}
-        if name.lower() not in children:
-            raise self.unknown_command_error(name, children)
-        return children[name.lower()]
-
     def _read_subcommand(self, command: Command, values: Mapping[str, str]) -> None:
-        name, *arguments = self.arguments or [command.children[0].name]
-        self.subcommand = child = self._find_child(command, name)
-        table, given = (*self.table, *child.options), set(values)
-        # Ignoring the variable of --dry-run would make a real change.
-        if DRY_RUN in command.all_options and self._parse_value(DRY_RUN, None):
-            given.add(DRY_RUN.name)
+        options = {option.name: option for option in command.all_options}
+
+        def is_set(name: str) -> bool:
+            return name in options and bool(self._parse_value(options[name], values.get(name)))
+
+        by_option = (
+            each for each in command.children if each.name.startswith("--") and is_set(each.name[2:])
+        )
+        self.parameters = command.parse_subcommand(
+            self.arguments, self.language, self.runnable_command, next(by_option, None)
+        )
+        self.subcommand = child = self.parameters["subcommand"]
+        table = (*self.table, *child.ignores, *child.options)
         # Scripts pass --yes to every subcommand.
-        if foreign := given - {option.name for option in (*table, YES)}:
+        if foreign := {*values, *filter(is_set, _SAFEGUARDS)} - {option.name for option in (*table, YES)}:
             option = min(foreign)
             others = (each.name for each in command.children if option in (own.name for own in each.options))
             message = N_("{command} does not take --{option}. Use that option with: {others}")
-            raise UsageError(message, command=child.name, option=option, others=", ".join(others))
-        line = f"{self.runnable_command} {child.name}"
-        self.parameters = child.parse_arguments(arguments, self.language, line)
+            raise UsageError(
+                message, command=quote_input(child.name), option=option, others=", ".join(others)
+            )
         self.store_values(values, table)
 
     def _explain_getopt_error(self, name: str, words: Sequence[str], table: Sequence[Option]) -> UsageError:
@@ -360,6 +409,7 @@ class CommandParser(ProgramOptions):
         """
         assert self.command is not None, "the command line has been parsed"
         try:
+            (self.subcommand or self.command).check_combination(self.parameters, self.language)
             return await self.command.run(host, **self.parameters) or EXIT_OK
         except (UsageError, EndpointError) as error:
             host.show.console.print_error(f"{self.command_name}: {self._error_message(error)}")
@@ -375,35 +425,24 @@ class CommandParser(ProgramOptions):
             if wanted in {self.name_of(entry), entry.twistd_name or entry.name}:
                 return entry
         known = ENTRIES if self.uses_short_names else map(self.name_of, self.entries)
-        raise self.unknown_command_error(name, known)
+        if (near := closest_match(wanted, known)) is not None:
+            message = N_("unknown command {command}. Did you mean {near}?")
+            raise UsageError(message, command=quote_input(name), near=near)
+        message = N_("unknown command {command}. {help} lists the commands")
+        raise UsageError(message, command=quote_input(name), help=self.help_command)
 
     @classmethod
     def load_commands(cls) -> list[Command]:
         """Import and return all of the program's commands, which is slow."""
         return [load_command(entry) for entry in cls.entries]
 
-    def unknown_command_error(self, name: str, names: Iterable[str]) -> UsageError:
-        """Return the error for an unknown command, with a suggestion if one is similar.
-
-        :param names: the names of the valid commands.
-        """
-        suggestion, quoted = closest_match(name.strip().lower(), names), quote_input(name)
-        if suggestion is not None:
-            return UsageError(
-                N_("unknown command {command}. Did you mean {near}?"), command=quoted, near=suggestion
-            )
-        message = N_("unknown command {command}. {help} lists the commands")
-        return UsageError(message, command=quoted, help=self.help_command)
-
     def check(self) -> None:
         """Finish parsing: choose the language, and copy the command's option values into ``parameters``."""
         assert self.command is not None, "the command line has been parsed"
         self["lang"] = self["lang"] or self.language.code
         self.language = Language(self["lang"])
-        self.parameters |= {
-            option.name.replace("-", "_"): self[option.name]
-            for option in (self.subcommand or self.command).options
-        }
+        options = (self.subcommand or self.command).options
+        self.parameters |= {option.name.replace("-", "_"): self[option.name] for option in options}
         if self.parent is not None:
             stay_in_foreground(self.parent)
 
@@ -426,7 +465,7 @@ class CommandParser(ProgramOptions):
             rows = command.describe_subcommands(self.language)
             commands = ["", say(N_("Commands:")), *format_columns(rows)] if rows else []
             if rows:
-                line = self.command_line + (f" {say(command.arguments[0].name)}" if command.actions else "")
+                line = " ".join((self.command_line, *(say(each.name) for each in command.arguments)))
                 hint = N_("For a command's own options, run: {command} COMMAND --help")
                 commands += ["", *wrap_paragraph(say(hint, command=line))]
         usage = say(N_("Usage: {words}"), words=f"{self.command_line} {words}".strip())
@@ -435,24 +474,18 @@ class CommandParser(ProgramOptions):
         return "\n".join((usage, *introduction, *options, "", *wrap_paragraph(about), *commands))
 
     def help_about(self, arguments: Sequence[str]) -> str:
-        command, language = self.command, self.language
-        if command is None or not arguments:
+        command, language, say = self.command, self.language, self.language.translate
+        if command is None:
             return self.help()
-        if command.children:
-            child = self._find_child(command, arguments[0])
-            return self._subcommand_help(child, child.name, child.usage(language))
         # "user erase --help" lacks the name, but asks about the same as "user ana erase --help".
-        wanted = arguments[:2][-1].lower()
-        if action := next((each for each in command.actions if each.name == wanted), None):
-            options = tuple(each for each in command.options if each.name in action.options)
-            name = f"{language.translate(command.arguments[0].name)} {action.name}"
-            child = subcommand(action.name, command.run, action.summary, options=options)
-            return self._subcommand_help(child, name, action.usage(language))
-        return self.help()
-
-    def _subcommand_help(self, child: Command, name: str, usage: str) -> str:
-        language, say = self.language, self.language.translate
-        words = " ".join((self.command_line, name, say(N_("[options]")), usage))
+        wanted = [word.lower() for word in arguments[: len(command.arguments) + 1][-1:]]
+        options = [word.partition("=")[0] for word in self.words if word.startswith("--")]
+        children = {each.name: each for each in command.children}
+        child = next((children[name] for name in (*options, *wanted) if name in children), None)
+        if child is None:
+            return self.help()
+        name = command.words_for(child, language)
+        words = " ".join((self.command_line, name, say(N_("[options]")), child.usage(language)))
         hint = N_("For the general options, such as --json, run: {command} --help")
         lines = [say(N_("Usage: {words}"), words=words.strip()), *format_options(child.options, language)]
         for paragraph in child.help(language), say(hint, command=self.command_line):

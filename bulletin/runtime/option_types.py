@@ -60,6 +60,8 @@ class Option:
     :param doc: the text for ``--help``, marked with ``N_`` if it is translated.
     :param default: the default as text, which is parsed like user input. Without one, the value is None.
     :param port: the port for endpoints that lack one. If not given, the port of ``default`` is used.
+    :param needs: an option of the same command, or the key of an argument, without which this one is refused.
+    :param excludes: such names, with any of which it is refused. Only commands check these two, not roles.
     """
 
     name: str
@@ -67,6 +69,8 @@ class Option:
     doc: str
     default: str | None = None
     port: int | None = None
+    needs: str = ""
+    excludes: tuple[str, ...] = ()
 
     @property
     def variable(self) -> str:

@@ -18,7 +18,7 @@ from tests.cli.conversation_case import ConversationTestCase
 def parse(line, **variables):
     options = Options({"BULLETIN_USER": "ana", **variables})
     options.parseOptions(line.split())
-    return options.parameters
+    return {key: value for key, value in options.parameters.items() if key != "subcommand"}
 
 
 class SubcommandTests(SynchronousTestCase):

@@ -8,6 +8,7 @@ from pathlib import Path
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.polls import CreatePoll
 from bulletin.core.server.writing import post_inspection
+from bulletin.runtime.errors import CommandLineError
 from tests.cli.conversation_case import ConversationTestCase
 from tests.cli.exported_page import MARKUP, Page
 from tests.support.fake_board import CapturedConsole
@@ -65,9 +66,9 @@ class ThreadTests(ConversationTestCase):
             "vote geral 1 1 --remove",
             "group --leave",
             "channel geral mention-all maybe",
-            "channel geral unmute eva --delete-recent",
         ):
             self.run_as("ana", line, status=2)
+        self.assertRaises(CommandLineError, self.run_as, "ana", "channel geral unmute eva --delete-recent")
 
 
 class PollTests(ConversationTestCase):

@@ -54,6 +54,10 @@ class ActionHelpTests(SynchronousTestCase):
             (AdminOptions, "mail on", ["times", "zone", "sso-addresses"]),
             (AdminOptions, "users ana reset", []),
             (AdminOptions, "users mute", ["delete-recent", "everything"]),
+            (AdminOptions, "users ana erase", ["discard-evidence", "keep-invitations", "yes"]),
+            (AdminOptions, "users --latest-space", ["latest-space"]),
+            (AdminOptions, "webhooks revoke", ["channel"]),
+            (ClientOptions, "bot add", []),
             (ClientOptions, "channel geral topic", []),
             (ClientOptions, "channel delete ban", ["delete-recent"]),
         ):

@@ -55,7 +55,13 @@ channels [--local]
 users [--local]
 create [--private] [--announcements] [--threads] novo
 channel [--yes] extra delete
+channel [--yes] extra trash
 channel [--only role=aluno] [--columns name=next] extra member -
+channel [--only role=aluno] [--columns name=next] extra moderator -
+channel [--only role=aluno] [--columns name=next] extra owner -
+channel [--only role=aluno] [--columns name=next] 7A remove -
+channel [--keep-webhooks] 7A member bia
+channel [--keep-webhooks] 7A moderator bia
 channel [--keep-webhooks] 7A remove bia
 channel [--keep-guest bia] geral private
 space list [--all]
@@ -90,10 +96,13 @@ login [--password] [--new-password] [--invite abc] ana
 ADMIN_LINES = """
 invite [--days 2] [--teacher] [--guest] [--list] [--revoke 0123abcd]
 invite --guest [--channel geral] [--until 2099-01-01]
-webhooks [--channel geral]
+webhooks list [--channel geral]
+webhooks revoke [--channel geral] 0123abcd
 users [--latest-space]
 users [--keep-webhooks] bia remove
+users [--keep-webhooks] bia admin no
 users [--yes] bia erase
+users [--yes] bia free
 users [--names-from people.csv] remove
 users --names-from people.csv [--columns user=parent_name] [--ignore-columns next,parent_name] erase
 users --names-from people.csv --ignore-columns next,parent_name [--skip-lines 2] [--dry-run] [--yes] erase
@@ -112,7 +121,8 @@ limits [--board-files 5] [--rate off] [--exempt bia] [--unexempt bia]
 TESTED_ELSEWHERE = re.compile(
     r"(add-machine|backup|clocks|doctor|download|export|import|rescue|restore|storage|upgrade) .*"
     r"|.* --(delete-recent|description|discard-evidence|everything|receipt|revoke-all|unlink)"
-    r"|space sync --(adopt|remove-left)|users --(keep-invitations|map|unless-in-use)|vote --remove"
+    r"|space sync --(adopt|remove-left)|users .* --(keep-invitations|map|unless-in-use)|vote --remove"
+    r"|users --names-from --keep-webhooks|(users (guest|remove|token)|channel (private|public|keep-.*)) --yes"
     r"|scheduled edit --.*|keys --internal"
     r"|(policy|purpose|remove-machine|sso (setup|optional)|webhook) --yes"
 )
@@ -127,6 +137,11 @@ RANDOM_KEY = re.compile(r"key='.*?'")
 
 def is_change(request):
     return isinstance(request, Write) and not isinstance(request, CheckProvider | ShowMailStatus)
+
+
+def is_about(line, command, subcommand):
+    words = re.findall(r"[^][ ]+", line)
+    return words[:1] == [command.name] and (subcommand is command or subcommand.name in words[1:])
 
 
 class OptionEffects:
@@ -151,7 +166,8 @@ class OptionEffects:
         for command in self.parser.load_commands():
             for each in command.children or [command]:
                 name = command.name if each is command else f"{command.name} {each.name}"
-                tried = re.findall(r"\[--([\w-]+)", "".join(re.findall(f"(?m)^{name} .*", self.lines)))
+                lines = (line for line in self.lines.splitlines() if is_about(line, command, each))
+                tried = re.findall(r"\[--([\w-]+)", "".join(lines))
                 for option in {option.name for option in each.options}.difference(tried):
                     self.assertRegex(f"{name} --{option}", TESTED_ELSEWHERE)
 

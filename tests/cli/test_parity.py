@@ -4,9 +4,9 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.channels import SUBCOMMANDS
 from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.client_options import Options
-from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS
 from bulletin.client.api import Board
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from tests.support.core_backed_board import CoreBoard
@@ -147,7 +147,9 @@ class TableTests(SynchronousTestCase):
         offered = (set(dir(Board)), {command.name for command in Options.load_commands()}, session)
         for column, names in zip(zip(*ENTRY_POINTS.values(), strict=True), offered, strict=True):
             self.assertEqual(set(column) - {None} - names, set())
-        self.assertEqual({"delete-channel", "threaded", *CHANNEL_SUBCOMMANDS} - session, set())
+        self.assertEqual(
+            {"delete-channel", "threaded", *(each.name for each in SUBCOMMANDS[1:])} - session, set()
+        )
 
 
 class SessionTests(SessionTestCase):

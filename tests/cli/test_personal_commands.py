@@ -1,6 +1,7 @@
 """Tests of the commands for a user's own notifications, blocks, bots and read positions."""
 
 from bulletin.cli import quiet
+from bulletin.runtime.errors import CommandLineError
 from tests.cli.conversation_case import ConversationTestCase
 
 
@@ -55,7 +56,7 @@ class PersonalCommandTests(ConversationTestCase):
         for action, status in (("reserve", 1), ("allow", 0)):
             self.check(f"bot {action}", [{"reserved": bool(status)}])
             self.run_as("bia", "bot add outro", status=status)
-        self.run_as("ana", "bot add", status=2)
+        self.assertRaises(CommandLineError, self.run_as, "ana", "bot add")
 
     def test_one_channel_is_marked_as_read_and_its_moderators_see_who_has_not(self):
         for line in ("create --private --announcements avisos", "channel avisos member bia caio"):

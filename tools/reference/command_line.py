@@ -30,9 +30,6 @@ def option_table(options: Iterable[Option]) -> str:
 
 def subcommand_table(command: Command) -> str:
     """Return a table of the subcommands. It only names their options, since many share the same ones."""
-    if not command.children:
-        actions = ((code(name), escape(text)) for name, text in command.describe_subcommands(ENGLISH))
-        return table(("subcommand", "purpose"), actions)
     rows = (
         (
             code(f"{child.name} {child.usage(ENGLISH)}".strip()),

@@ -1,12 +1,12 @@
 """The ``mail`` command, which tests the mail server, and switches e-mail on or off."""
 
 from collections.abc import Callable
-from typing import Any, Final
+from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.waiting import Wait
-from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, Argument, command, subcommand
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, Argument, command, run_subcommand, subcommand
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.input_checks.email_addresses import normalize_address
@@ -187,11 +187,8 @@ _SUBCOMMANDS: Final = (
 )
 
 
-@command(
+command(
     "mail",
     N_("Configures e-mail. Without COMMAND, shows its status. The servers need --smtp."),
     children=_SUBCOMMANDS,
-)
-async def mail(admin: Admin, **parameters: Any) -> int | None:
-    assert admin.options.subcommand is not None, "the command line has been parsed"
-    return await admin.options.subcommand.run(admin, **parameters)
+)(run_subcommand)

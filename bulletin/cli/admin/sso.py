@@ -18,7 +18,7 @@ from bulletin.cli.admin.control_client import (
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
-from bulletin.cli.parser import YES, Argument, command, subcommand
+from bulletin.cli.parser import YES, Argument, command, run_subcommand, subcommand
 from bulletin.core.board.identity_provider import AS_GUESTS, AS_MEMBERS, LOGIN_DAYS_MAX, split_join_rule
 from bulletin.core.board.settings import INVITE_ONLY, POLICY
 from bulletin.core.errors import N_, Reason
@@ -202,10 +202,9 @@ _SUBCOMMANDS: Final = (
 )
 
 
-@command("sso", N_("Configures single sign-on. Without COMMAND, shows its status."), children=_SUBCOMMANDS)
-async def sso(admin: Admin, **parameters: Any) -> int | None:
-    assert admin.options.subcommand is not None, "the command line has been parsed"
-    return await admin.options.subcommand.run(admin, **parameters)
+command("sso", N_("Configures single sign-on. Without COMMAND, shows its status."), children=_SUBCOMMANDS)(
+    run_subcommand
+)
 
 
 async def _fetch_provider(admin: Admin) -> ProviderShown:

@@ -2,8 +2,12 @@
 
 from base64 import b32encode
 from collections.abc import Container, Iterable, Sequence
+from functools import partial
+from pathlib import Path
 from secrets import token_bytes
 from typing import Any, Final
+
+import attrs
 
 from bulletin.cli.admin import departures
 from bulletin.cli.admin.command_runner import Admin
@@ -20,7 +24,7 @@ from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
 from bulletin.cli.members import KEEP_WEBHOOKS
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time, name_list
-from bulletin.cli.parser import YES, Action, Argument, command
+from bulletin.cli.parser import YES, Argument, Command, command, run_subcommand, subcommand
 from bulletin.cli.progress import Progress
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
@@ -35,10 +39,7 @@ from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import DIRECTORY, FILE_NAME, FLAG, Option, choice
-from bulletin.runtime.text_input import check_argument
-from bulletin.transport.endpoints import quote_input
+from bulletin.runtime.option_types import DIRECTORY, FILE_NAME, FLAG, Option, OptionType, choice
 
 DEVICE_NAME: Final = "bulletin-admin"
 """The device name under which this program's logins appear in a user's list of devices."""
@@ -46,222 +47,78 @@ DEVICE_NAME: Final = "bulletin-admin"
 UserRow = dict[str, Any]
 """One user's row in the output of the ``users`` command. Its keys are those of the JSON output."""
 
-_SETTING_BY_ACTION: Final[dict[str, str]] = {
-    "free": settings.PASSWORD,
-    "admin": settings.ADMINISTRATOR,
-    "teacher": settings.MAY_INVITE,
-    "mute": settings.MUTED,
-    "restore": settings.BANNED,
-    "name": settings.DISPLAY_NAME,
-}
-
 
 def new_secret() -> str:
     """Generate a password that is easy to type: 16 lower-case letters and digits, without 0 and 1."""
     return b32encode(token_bytes(10)).decode().lower()
 
 
-def _parse_new_end(argument: str | None) -> float | None:
-    """Return a guest's new end. 0 removes the end, and None keeps it."""
-    if argument is None:
-        return None
-    return 0.0 if argument == "-" else parse_last_day(argument)
+def _parse_new_end(text: str) -> float:
+    """Return a guest's new end. 0 removes the end."""
+    return 0.0 if text == "-" else parse_last_day(text)
 
 
-def _parse_value(action: str | None, argument: str | None) -> Value:
-    """Parse the argument of an action such as ``mute`` or ``admin`` into the setting's new value."""
-    if action == "mute":
-        if argument is None:
-            raise UsageError(N_("mute needs a duration such as 2h, or no to unmute"))
-        return None if argument == "no" else parse_duration(argument)
-    if action == "name":
-        if argument is None:
-            raise UsageError(N_("name needs the new display name, or - to remove it"))
-        return None if argument.strip() in {"", "-"} else argument.strip()
-    if action == "export":
-        if not argument:
-            raise UsageError(N_("export needs the directory to write to"))
-        return argument
-    if action == "guest":
-        return _parse_new_end(argument)
-    if action in {"admin", "teacher"} and argument in {None, "no"}:
-        return True if argument is None else None
-    if argument is not None:
-        raise UsageError(
-            N_("{action} takes no value, but got {given}"), action=action, given=quote_input(argument)
-        )
-    return True if action == "remove" else None
+async def _show(admin: Admin, name: str) -> None:
+    user = await _fetch_user(admin, name)
+    _print_users(admin, [user])
+    if "channels" in user:
+        _say_guest_channels(admin, user["channels"])
 
 
-_LIST_OPTIONS: Final = (
-    *("names-from", "columns", "ignore-columns", "skip-lines", "map"),
-    *("unless-in-use", "dry-run", "yes"),
-)
-_ACTIONS: Final = (
-    Action("reset", N_("print a link with which the user chooses a new password")),
-    Action("password", N_("set a random password")),
-    Action("token", N_("print a new token, for a bot's BULLETIN_TOKEN"), options=["yes"]),
-    Action("free", N_("remove the password, so that anybody can take the name"), options=["yes"]),
-    Action("admin", N_("grant administrator rights; no revokes them"), ["[no]"], ["keep-webhooks"]),
-    Action("teacher", N_("make the user a teacher, whose links create accounts; no undoes that"), ["[no]"]),
-    Action(
-        "guest",
-        N_(
-            "let the user read only the channels where they have a role, until the end of that day; "
-            "- removes the end date"
-        ),
-        ["[YYYY-MM-DD]"],
-        ["keep-invitations", "yes"],
-    ),
-    Action("member", N_("make a guest a member, who can read all public channels")),
-    Action(
-        "mute",
-        N_("mute the user for a time such as 30min, 2h or 7d; no unmutes"),
-        [N_("TIME")],
-        ["delete-recent", "everything"],
-    ),
-    Action(
-        "remove",
-        N_("end the user's logins and roles, revoke their webhooks, and reserve the name"),
-        options=["keep-webhooks", "keep-invitations", "delete-recent", "everything", *_LIST_OPTIONS],
-    ),
-    Action("restore", N_("let a removed user back in, without their logins, roles and webhooks")),
-    Action("name", N_("change the display name; - removes it"), [N_("TEXT")]),
-    Action("export", N_("save everything that the user posted"), [N_("DIRECTORY")]),
-    Action(
-        "erase",
-        N_("permanently delete the account and all its data"),
-        options=["discard-evidence", "keep-invitations", *_LIST_OPTIONS],
-    ),
-)
+async def _set(setting: str, admin: Admin, name: str, value: Value = None) -> None:
+    await _fetch_user(admin, name)
+    await send_request(admin, SetSetting("", setting, "", name, value))
+    await _show(admin, name)
 
 
-@command(
-    "user",
-    N_("Without NAME, lists the users who have a password, or are muted or removed."),
-    Argument(N_("NAME"), "name", optional=True),
-    Argument(N_("COMMAND"), "action", choice(*(each.name for each in _ACTIONS)), optional=True),
-    Argument(N_("VALUE"), "argument", FILE_NAME, optional=True),
-    actions=_ACTIONS,
-    options=(
-        YES,
-        KEEP_WEBHOOKS,
-        KEEP_INVITATIONS,
-        Option("discard-evidence", FLAG, N_("with NAME erase: discard the reports that would prevent it")),
-        Option("names-from", FILE_NAME, N_("remove or erase the people in this file, instead of NAME")),
-        Option("columns", COLUMNS, N_("with --names-from: the headings, as in user=Login,status=Phase")),
-        Option("ignore-columns", HEADINGS, N_("with --names-from: the columns that don't say who is meant")),
-        Option("skip-lines", LINES, N_("with --names-from: the numbers of the lines to skip, as in 3,17")),
-        Option("map", WORDS, N_("with --names-from: what other statuses mean, as in G=left-school")),
-        Option("unless-in-use", FLAG, N_("with --names-from: leave out staff, bots and anybody enrolled")),
-        Option("dry-run", FLAG, N_("with --names-from: only show the people")),
-        Option("latest-space", FLAG, N_("list everybody with their latest space, to help write that file")),
-        DELETE_RECENT,
-        Option("everything", FLAG, N_("with --delete-recent: also their private messages and new channels")),
-    ),
-)
-async def users(
-    admin: Admin,
-    name: str | None,
-    action: str | None,
-    *,
-    names_from: str | None,
-    ignore_columns: set[str] | None,
-    skip_lines: set[int] | None,
-    latest_space: bool,
-    unless_in_use: bool,
-    dry_run: bool,
-    **options: Any,
+async def _mute(
+    admin: Admin, name: str, seconds: int | None, *, delete_recent: bool, everything: bool
 ) -> None:
-    columns, words = options.pop("columns") or {}, options.pop("map") or Words()
-    if options["discard_evidence"] and action != "erase":
-        raise UsageError(N_("--discard-evidence works only when you erase one user"))
-    if options["keep_webhooks"] and action == "guest":
-        raise UsageError(N_("a guest can't have webhooks. To revoke them, leave out --keep-webhooks"))
-    if latest_space:
-        if name or names_from:
-            raise UsageError(N_("--latest-space only lists people. Use it alone"))
-        await departures.list_latest_spaces(admin)
-    elif names_from is not None:
-        if name not in {"remove", "erase"} or action or options["delete_recent"]:
-            raise UsageError(N_("type --names-from FILE, followed only by remove or erase"))
+    if delete_recent:
         admin.require_unambiguous_board()
-        await departures.remove_or_erase_listed(
-            admin,
-            names_from,
-            columns,
-            words,
-            ignored=ignore_columns or (),
-            skipped_lines=skip_lines or (),
-            erases=name == "erase",
-            unless_in_use=unless_in_use,
-            yes=options["yes"],
-            dry_run=dry_run,
-            keep_webhooks=options["keep_webhooks"],
-            keep_invitations=options["keep_invitations"],
-        )
-    elif dry_run and action:
-        raise UsageError(N_("--dry-run works only with --names-from"))
-    elif unless_in_use and action:
-        raise UsageError(N_("--unless-in-use works only with --names-from"))
+    if webhooks := await _webhooks_named(admin, name):
+        await send_request(admin, SetSetting("", settings.MUTED, "", name, seconds))
+        await _show_webhook_name(admin, name, webhooks)
     else:
-        await _manage_user(admin, name, action, **options)
-
-
-def _check_deletion_options(
-    action: str | None, value: Value, *, delete_recent: bool, everything: bool
-) -> None:
-    if delete_recent and not (action in {"mute", "remove"} and value):
-        raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
-    if everything and not delete_recent:
-        raise UsageError(N_("--everything works only with --delete-recent"))
-
-
-async def _manage_user(
-    admin: Admin,
-    name: str | None,
-    action: str | None,
-    argument: str | None,
-    *,
-    delete_recent: bool,
-    everything: bool,
-    discard_evidence: bool,
-    keep_invitations: bool,
-    **options: bool,
-) -> None:
-    if argument and action != "export":  # Only a directory may have any bytes.
-        argument = check_argument(argument)
-    value = _parse_value(action, argument)
-    _check_deletion_options(action, value, delete_recent=delete_recent, everything=everything)
-    if action in {"erase", "remove"} or delete_recent:
-        admin.require_unambiguous_board()
-    if not name:
-        await _list_users(admin)
-    elif action == "erase":
-        await departures.erase_user(
-            admin,
-            name,
-            yes=options["yes"],
-            discards_evidence=discard_evidence,
-            keep_invitations=keep_invitations,
-        )
-    elif action == "export":
-        await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
-        await export_user(admin, name, DIRECTORY.parse(str(value)))
-    elif action in {"guest", "member"}:
-        await _set_guest(admin, name, value, is_guest=action == "guest", keep_invitations=keep_invitations)
-    elif action == "remove":
-        await _remove(admin, name, keep_webhooks=options["keep_webhooks"], keep_invitations=keep_invitations)
-    else:
-        await _apply_action(admin, name, action, value, **options)
-    if name and delete_recent:
+        await _set(settings.MUTED, admin, name, seconds)
+    if delete_recent:
         await _delete_recent(admin, name, everything=everything)
 
 
-async def _remove(admin: Admin, name: str, **keeps: bool) -> None:
+async def _remove(admin: Admin, name: str, *, delete_recent: bool, everything: bool, **keeps: bool) -> None:
+    admin.require_unambiguous_board()
     is_removed = (await _fetch_user(admin, name))["removed"]
+    del keeps["yes"]  # Its questions read that option themselves.
     await departures.remove_user(admin, name, is_removed=is_removed, **keeps)
     _print_users(admin, [await _fetch_user(admin, name)])
+    if delete_recent:
+        await _delete_recent(admin, name, everything=everything)
+
+
+async def _erase(admin: Admin, name: str, *, discard_evidence: bool, **flags: bool) -> None:
+    admin.require_unambiguous_board()
+    await departures.erase_user(admin, name, discards_evidence=discard_evidence, **flags)
+
+
+async def _remove_or_erase_listed(admin: Admin, action: str, names_from: str, **options: Any) -> None:
+    admin.require_unambiguous_board()
+    columns, words = options.pop("columns") or {}, options.pop("map") or Words()
+    ignored, skipped = options.pop("ignore_columns") or (), options.pop("skip_lines") or ()
+    await departures.remove_or_erase_listed(
+        admin,
+        names_from,
+        columns,
+        words,
+        ignored=ignored,
+        skipped_lines=skipped,
+        erases=action == "erase",
+        **options,
+    )
+
+
+async def _export(admin: Admin, name: str, directory: Path) -> None:
+    await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
+    await export_user(admin, name, directory)
 
 
 async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
@@ -277,59 +134,42 @@ async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
     report_deleted(admin.show, name, total)
 
 
-async def _apply_action(
-    admin: Admin, name: str, action: str | None, value: Value, *, yes: bool, keep_webhooks: bool
-) -> None:
-    if action == "token":
-        await _new_token(admin, name, yes=yes)
-        return
-    webhooks = await _webhooks_named(admin, name) if action in {"free", "mute"} else []
-    if webhooks:
-        await _change_webhook_name(admin, name, webhooks, value, free=action == "free", yes=yes)
-        return
-    user = await _fetch_user(admin, name)
-    await _warn_of_consequences(admin, name, action, value)
-    match action:
-        case "reset":
-            await _issue_reset_link(admin, name, user.get("guest_until"))
-            return
-        case "password":
-            await _set_random_password(admin, name)
-            return
-        case "free":
-            warning = N_("Anybody will be able to take the name {name} and read its private messages.")
-            await admin.warn_and_confirm(warning, yes=yes, name=name)
-        case "admin" | "teacher" if value and not user["password"]:
-            template = N_("{name} has no password, so anybody can use the name. First run: {command}")
-            raise UserError(template, name=name, command=admin.command("users", name, "password"))
-    if action is not None:
-        await _store_action(admin, name, action, value, keep_webhooks=keep_webhooks)
-        user = await _fetch_user(admin, name)
-    if action == "teacher":
-        admin.show.say(
-            N_("{name} is a teacher now.") if value else N_("{name} is not a teacher now."), name=name
-        )
-        admin.show.record(user=name, teacher=bool(value))
-        return
-    _print_users(admin, [user])
-    if "channels" in user:
-        _say_guest_channels(admin, user["channels"])
+async def _require_password(admin: Admin, name: str) -> None:
+    if not (await _fetch_user(admin, name))["password"]:
+        template = N_("{name} has no password, so anybody can use the name. First run: {command}")
+        raise UserError(template, name=name, command=admin.command("users", name, "password"))
 
 
-async def _issue_reset_link(admin: Admin, name: str, guest_until: float | None) -> None:
+async def _set_administrator(admin: Admin, name: str, no: str | None, *, keep_webhooks: bool) -> None:
+    if no:
+        await _fetch_user(admin, name)
+        await departures.warn_of_revoked_role(admin, name, administrator=True, teacher=False)
+        await departures.dismiss_administrator(admin, name, keep_webhooks=keep_webhooks)
+    else:
+        await _require_password(admin, name)
+        await send_request(admin, SetSetting("", settings.ADMINISTRATOR, "", name, True))
+    await _show(admin, name)
+
+
+async def _set_teacher(admin: Admin, name: str, no: str | None) -> None:
+    if no:
+        await _fetch_user(admin, name)
+        await departures.warn_of_revoked_role(admin, name, administrator=False, teacher=True)
+    else:
+        await _require_password(admin, name)
+    await send_request(admin, SetSetting("", settings.MAY_INVITE, "", name, None if no else True))
+    admin.show.say(N_("{name} is not a teacher now.") if no else N_("{name} is a teacher now."), name=name)
+    admin.show.record(user=name, teacher=not no)
+
+
+async def _issue_reset_link(admin: Admin, name: str) -> None:
+    guest_until = (await _fetch_user(admin, name)).get("guest_until")
     await issue_link(admin, LinkKind.RESET, user=name)
     message = N_("Give this link only to {name}. It sets a new password once, and expires in a day.")
     admin.show.notice(message, name=name)
     admin.show.notice(N_("Once it is used, their bots stop until they get new tokens."))
     if guest_until and guest_until <= admin.now().wall:
         admin.show.notice(N_("Their access has ended. For the link to work, set a later date."))
-
-
-async def _store_action(admin: Admin, name: str, action: str, value: Value, *, keep_webhooks: bool) -> None:
-    if action == "admin" and not value:
-        await departures.dismiss_administrator(admin, name, keep_webhooks=keep_webhooks)
-    else:
-        await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
 
 
 def _say_guest_channels(admin: Admin, channels: Sequence[str]) -> None:
@@ -339,34 +179,27 @@ def _say_guest_channels(admin: Admin, channels: Sequence[str]) -> None:
         admin.show.say(N_("They are in no channel."))
 
 
-async def _set_guest(
-    admin: Admin, name: str, new_end: Value, *, is_guest: bool, keep_invitations: bool
-) -> None:
-    until = None
-    if not is_guest:
-        await send_request(admin, SetSetting("", settings.GUEST, "", name, None))
-        admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
-    else:
-        if not (await fetch_settings(admin, name))[settings.GUEST]:
-            await departures.make_guest(admin, name, keep_invitations=keep_invitations)
-        if new_end is not None:
-            await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, new_end or None))
-        user = await _fetch_user(admin, name)
-        until = user.get("guest_until")
-        admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
-        _say_guest_channels(admin, user.get("channels", ()))
-        say_when_access_ends(admin.show, until or 0.0, admin.now().wall)
-    admin.show.record(user=name, guest=is_guest, guest_until=until)
+async def _make_member(admin: Admin, name: str) -> None:
+    await send_request(admin, SetSetting("", settings.GUEST, "", name, None))
+    admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
+    admin.show.record(user=name, guest=False, guest_until=None)
 
 
-async def _warn_of_consequences(admin: Admin, name: str, action: str | None, value: Value) -> None:
-    if action in {"free", "admin", "teacher"} and not value:  # Both roles end with the password.
-        await departures.warn_of_revoked_role(
-            admin, name, administrator=action != "teacher", teacher=action != "admin"
-        )
+async def _make_guest(admin: Admin, name: str, new_end: float | None, **flags: bool) -> None:
+    if not (await fetch_settings(admin, name))[settings.GUEST]:
+        await departures.make_guest(admin, name, keep_invitations=flags["keep_invitations"])
+    if new_end is not None:
+        await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, new_end or None))
+    user = await _fetch_user(admin, name)
+    until = user.get("guest_until")
+    admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
+    _say_guest_channels(admin, user.get("channels", ()))
+    say_when_access_ends(admin.show, until or 0.0, admin.now().wall)
+    admin.show.record(user=name, guest=True, guest_until=until)
 
 
 async def _set_random_password(admin: Admin, name: str) -> None:
+    await _fetch_user(admin, name)
     # Ask first, so that a failure leaves the password unchanged.
     about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
     assert isinstance(about, About)
@@ -391,17 +224,9 @@ async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
     return list(reply.webhooks)
 
 
-async def _change_webhook_name(
-    admin: Admin, name: str, webhooks: list[Webhook], value: Value, *, free: bool, yes: bool
-) -> None:
-    """Apply a ``users`` action to a name that webhooks post under, which need not be a registered user.
-
-    With ``free``, revoke those webhooks, which lets anybody take the name. Otherwise set the name's mute
-    setting to ``value``.
-    """
-    if not free:
-        await send_request(admin, SetSetting("", settings.MUTED, "", name, value))
-    else:
+async def _free(admin: Admin, name: str, *, yes: bool) -> None:
+    """Let anybody take a name. If webhooks post under it, it need not be a registered user."""
+    if webhooks := await _webhooks_named(admin, name):
         warning = N_(
             "The webhooks that post as {name} will stop working. Anybody will be able to take the "
             "name and read its private messages."
@@ -410,9 +235,21 @@ async def _change_webhook_name(
         for webhook in webhooks:
             if webhook.channel:
                 await send_request(admin, RevokeWebhook("", webhook.channel, webhook.id))
+        if not all(webhook.channel for webhook in webhooks):  # An old webhook is one of the name's tokens.
+            await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
+        await _show_webhook_name(admin, name, webhooks)
+        return
+    await _fetch_user(admin, name)
+    # Both roles end with the password.
+    await departures.warn_of_revoked_role(admin, name, administrator=True, teacher=True)
+    warning = N_("Anybody will be able to take the name {name} and read its private messages.")
+    await admin.warn_and_confirm(warning, yes=yes, name=name)
+    await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
+    await _show(admin, name)
+
+
+async def _show_webhook_name(admin: Admin, name: str, webhooks: Iterable[Webhook]) -> None:
     is_legacy = any(not webhook.channel for webhook in webhooks)
-    if is_legacy and free:  # removing the password also revokes the name's tokens
-        await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
     _print_users(admin, [await (_fetch_user(admin, name) if is_legacy else _webhook_row(admin, name))])
 
 
@@ -494,3 +331,133 @@ def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
         admin.show.table(
             (*headings, N_("guest")), [(*row, guest) for row, guest in zip(rows, guests, strict=True)]
         )
+
+
+_NO: Final = Argument("no", "no", choice("no"), optional=True)
+_EVERYTHING: Final = Option(
+    "everything", FLAG, N_("with --delete-recent: also their private messages and new channels")
+)
+_DELETION: Final = DELETE_RECENT, attrs.evolve(_EVERYTHING, needs="delete-recent")
+_FILE_FORMAT: Final = (
+    Option("columns", COLUMNS, N_("the headings, as in user=Login,status=Phase")),
+    Option("ignore-columns", HEADINGS, N_("the columns that don't say who is meant")),
+    Option("skip-lines", LINES, N_("the numbers of the lines to skip, as in 3,17")),
+    Option("map", WORDS, N_("what other statuses mean, as in G=left-school")),
+)
+_SAFEGUARDS: Final = (
+    Option("unless-in-use", FLAG, N_("leave out staff, bots and anybody enrolled")),
+    Option("dry-run", FLAG, N_("only show the people")),
+)
+_IGNORED: Final = YES, KEEP_WEBHOOKS, *_FILE_FORMAT
+_declare: Final = partial(subcommand, ignores=_IGNORED)
+_SUBCOMMANDS: Final[tuple[Command, ...]] = (
+    _declare("show", _show, N_("show the user"), ignores=(*_IGNORED, *_SAFEGUARDS)),
+    _declare("reset", _issue_reset_link, N_("print a link with which the user chooses a new password")),
+    _declare("password", _set_random_password, N_("set a random password")),
+    _declare("token", _new_token, N_("print a new token, for a bot's BULLETIN_TOKEN"), options=(YES,)),
+    _declare("free", _free, N_("remove the password, so that anybody can take the name"), options=(YES,)),
+    _declare(
+        "admin",
+        _set_administrator,
+        N_("grant administrator rights; no revokes them"),
+        _NO,
+        options=(KEEP_WEBHOOKS,),
+    ),
+    _declare(
+        "teacher",
+        _set_teacher,
+        N_("make the user a teacher, whose links create accounts; no undoes that"),
+        _NO,
+    ),
+    _declare(
+        "guest",
+        _make_guest,
+        N_(
+            "let the user read only the channels where they have a role, until the end of that day; "
+            "- removes the end date"
+        ),
+        Argument("YYYY-MM-DD", "new_end", OptionType(_parse_new_end), optional=True),
+        options=(KEEP_INVITATIONS, YES),
+        ignores=_FILE_FORMAT,  # A guest can't keep webhooks.
+    ),
+    _declare("member", _make_member, N_("make a guest a member, who can read all public channels")),
+    _declare(
+        "mute",
+        _mute,
+        N_("mute the user for a time such as 30min, 2h or 7d; no unmutes"),
+        Argument(
+            N_("TIME"), "seconds", OptionType(lambda text: None if text == "no" else parse_duration(text))
+        ),
+        options=(attrs.evolve(DELETE_RECENT, needs="seconds"), _DELETION[1]),
+    ),
+    _declare(
+        "remove",
+        _remove,
+        N_("end the user's logins and roles, revoke their webhooks, and reserve the name"),
+        options=(KEEP_WEBHOOKS, KEEP_INVITATIONS, *_DELETION, YES),
+    ),
+    _declare(
+        "restore",
+        partial(_set, settings.BANNED),
+        N_("let a removed user back in, without their logins, roles and webhooks"),
+    ),
+    _declare(
+        "name",
+        partial(_set, settings.DISPLAY_NAME),
+        N_("change the display name; - removes it"),
+        Argument(
+            N_("TEXT"), "value", OptionType(lambda text: None if text.strip() in {"", "-"} else text.strip())
+        ),
+    ),
+    _declare(
+        "export",
+        _export,
+        N_("save everything that the user posted"),
+        Argument(N_("DIRECTORY"), "directory", DIRECTORY),
+    ),
+    _declare(
+        "erase",
+        _erase,
+        N_("permanently delete the account and all its data"),
+        options=(
+            Option("discard-evidence", FLAG, N_("discard the reports that would prevent it")),
+            KEEP_INVITATIONS,
+            YES,
+        ),
+    ),
+    _declare(
+        "--latest-space",
+        lambda admin, **_: departures.list_latest_spaces(admin),
+        N_("list everybody with their latest space, to help write a file for --names-from"),
+        options=(Option("latest-space", FLAG, N_("list everybody with their latest space")),),
+        ignores=(*_IGNORED, *_SAFEGUARDS, DELETE_RECENT, _EVERYTHING),
+    ),
+    _declare(
+        "--names-from",
+        _remove_or_erase_listed,
+        N_("remove or erase the people in a file, instead of NAME"),
+        Argument("remove|erase", "action", choice("remove", "erase")),
+        options=(
+            Option("names-from", FILE_NAME, N_("the file with the people")),
+            *_FILE_FORMAT,
+            *_SAFEGUARDS,
+            KEEP_WEBHOOKS,
+            KEEP_INVITATIONS,
+            YES,
+        ),
+        ignores=(_EVERYTHING,),
+    ),
+)
+
+
+@command(
+    "user",
+    N_("Without NAME, lists the users who have a password, or are muted or removed."),
+    Argument(N_("NAME"), "name", optional=True),
+    children=_SUBCOMMANDS,
+)
+async def users(admin: Admin, **parameters: Any) -> None:
+    if "name" in parameters and not parameters["name"]:
+        await _list_users(admin)
+    else:
+        await run_subcommand(admin, **parameters)

@@ -1,38 +1,29 @@
 """The ``webhooks`` command, which lists and revokes the webhooks of all channels."""
 
+from typing import Final
+
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.output import format_time
-from bulletin.cli.parser import Argument, command
+from bulletin.cli.parser import Argument, command, run_subcommand, subcommand
 from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
 from bulletin.core.operations.replies import WebhookList
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
-from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import Option, choice
+from bulletin.runtime.option_types import Option
+
+_CHANNEL: Final = Option("channel", TEXT, N_("only the webhooks of this channel"))
 
 
-@command(
-    "webhooks",
-    N_(
-        "Lists the incoming webhooks. A webhook without a channel was created by an earlier version, "
-        "and can post wherever its user can. To revoke a webhook permanently, run: webhooks revoke ID"
-    ),
-    Argument(N_("ACTION"), "action", choice("revoke"), optional=True),
-    Argument("ID", "id_", optional=True),
-    options=(Option("channel", TEXT, N_("only the webhooks of this channel")),),
-)
-async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: str | None) -> None:
-    if action is not None and not id_:
-        raise UsageError(N_("revoke needs the ID of a webhook"))
-    if id_:
-        admin.require_unambiguous_board()
+async def _fetch(admin: Admin, channel: str | None) -> WebhookList:
     reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
     assert isinstance(reply, WebhookList)
-    if id_:
-        await _revoke(admin, reply, id_.strip().lower(), channel or "")
-        return
+    return reply
+
+
+async def _list(admin: Admin, channel: str | None) -> None:
+    reply = await _fetch(admin, channel)
     for webhook in reply.webhooks:
         admin.show.record(
             id=webhook.id,
@@ -59,11 +50,25 @@ async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: s
         admin.show.say(N_("There are more webhooks. List those of one channel with --channel."))
 
 
-async def _revoke(admin: Admin, reply: WebhookList, id_: str, channel: str) -> None:
+async def _revoke(admin: Admin, id_: str, channel: str | None) -> None:
+    admin.require_unambiguous_board()
+    reply, id_ = await _fetch(admin, channel), id_.strip().lower()
     # One key can be registered in several channels. If the list is truncated and lacks the id, the board
     # decides.
-    channels = [webhook.channel for webhook in reply.webhooks if webhook.id == id_] or [channel]
+    channels = [webhook.channel for webhook in reply.webhooks if webhook.id == id_] or [channel or ""]
     for webhook_channel in channels:
         await send_request(admin, RevokeWebhook("", webhook_channel, id_))
     admin.show.say(N_("The webhook was revoked. Its URL no longer works."))
     admin.show.record(revoked=id_)
+
+
+command(
+    "webhooks",
+    N_("A webhook without a channel was created by an earlier version, and can post wherever its user can."),
+    children=(
+        subcommand("list", _list, N_("list the incoming webhooks"), options=(_CHANNEL,)),
+        subcommand(
+            "revoke", _revoke, N_("revoke a webhook permanently"), Argument("ID", "id_"), options=(_CHANNEL,)
+        ),
+    ),
+)(run_subcommand)

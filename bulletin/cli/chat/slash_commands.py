@@ -13,6 +13,7 @@ from typing import Any, Final
 from bulletin.cli import blocking, finding, moderation, profile, quiet, reading, reports, take_back
 from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import CHANNEL, EMOJI, NAME_WORDS, NUMBER, USER, WHEN
+from bulletin.cli.channels import SUBCOMMANDS
 from bulletin.cli.chat import later_commands
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
@@ -42,7 +43,7 @@ from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.retrying_client import LOOKUP_WAIT_SECONDS
 from bulletin.cli.chat.session import Session
 from bulletin.cli.consequences import ASKING_SUBCOMMANDS, Question
-from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
+from bulletin.cli.moderation import describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
 from bulletin.cli.unread import mark_read, mark_unread
@@ -223,9 +224,12 @@ async def split_names(session: Session, text: str) -> list[str]:
     return [text] if is_pasted else split_words(text.replace('",', '" ,'))
 
 
+_CHANNEL_CHANGES: Final = {each.name: each for each in SUBCOMMANDS}
+
+
 def _add_channel_command(change: str, portuguese: str, *aliases: str, name: str = "") -> None:
     """Register a slash command that applies a subcommand of ``channel`` to the current channel."""
-    parameters, summary = CHANNEL_SUBCOMMANDS[change]
+    declared = _CHANNEL_CHANGES[change]
 
     async def run(session: Session, user: str | tuple[str] = "", *, yes: bool = False, **values: Any) -> None:
         async def confirm(question: Question) -> None:
@@ -247,13 +251,13 @@ def _add_channel_command(change: str, portuguese: str, *aliases: str, name: str 
         await moderation.apply_subcommand(session, channel, change, values, users, confirm=confirm)
         await _print_settings(session)
 
-    known = {"USER": USER, "USER…": USERS}
-    arguments = [known.get(each) or Argument(each, each, is_text=each == "TEXT") for each in parameters]
+    in_chat = {"USER": USER, "users": USERS, "TEXT": Argument("TEXT", "TEXT", is_text=True)}
+    arguments = [in_chat.get(each.key, each) for each in declared.arguments]
     if change == "private":
         arguments.append(OPTIONAL_USERS)  # the guests who stay
     if change in ASKING_SUBCOMMANDS:
         arguments.append(CONFIRMATION)
-    command(portuguese, name or change, summary, *arguments, aliases=aliases)(run)
+    command(portuguese, name or change, declared.summary, *arguments, aliases=aliases)(run)
 
 
 _add_channel_command("mute", "silenciar")
@@ -294,7 +298,7 @@ def _confirmed_channel(session: Session, typed: str) -> str:
     return channel
 
 
-@command("lixeira", "trash", CHANNEL_SUBCOMMANDS["trash"][1], CHANNEL)
+@command("lixeira", "trash", _CHANNEL_CHANGES["trash"].summary, CHANNEL)
 async def trash_channel(session: Session, channel: str) -> None:
     channel = _confirmed_channel(session, channel)
     await session.board.trash_channel(channel)
@@ -302,7 +306,7 @@ async def trash_channel(session: Session, channel: str) -> None:
     await leave(session, channel)
 
 
-@command("apagar-canal", "delete-channel", CHANNEL_SUBCOMMANDS["delete"][1], CHANNEL)
+@command("apagar-canal", "delete-channel", _CHANNEL_CHANGES["delete"].summary, CHANNEL)
 async def delete_channel(session: Session, channel: str) -> None:
     channel = _confirmed_channel(session, channel)
     await session.board.set(REMOVED, True, channel=channel)

@@ -7,7 +7,7 @@ from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.lists.options import COLUMNS, NAME_COLUMNS, ONLY, WORDS
 from bulletin.cli.members import KEEP_WEBHOOKS
-from bulletin.cli.parser import DRY_RUN, YES, Argument, command, subcommand
+from bulletin.cli.parser import DRY_RUN, YES, Argument, command, run_subcommand, subcommand
 from bulletin.cli.spaces import actions, clearing, trash
 from bulletin.cli.spaces.selection import resolve_space
 from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
@@ -219,10 +219,9 @@ _SUBCOMMANDS: Final = (
     needs_user=True,
 )
 async def space(client: CommandRunner, **parameters: Any) -> int | None:
-    assert client.options.subcommand is not None, "the command line has been parsed"
     if not client.options["exact"]:
         for key in parameters.keys() & {"name", "title"}:
             parameters[key] = normalize_name(parameters[key])
         if "space" in parameters:
             parameters["space"] = (await resolve_space(client, parameters["space"])).name
-    return await client.options.subcommand.run(client, **parameters)
+    return await run_subcommand(client, **parameters)

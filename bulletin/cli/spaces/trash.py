@@ -1,7 +1,7 @@
 """The ``trash`` command, and the steps that other commands take around trashing and permanent deletion."""
 
 from collections.abc import Awaitable, Callable, Container, Sequence
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
@@ -9,7 +9,16 @@ from bulletin import invocation
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.last_teacher import warn_of_no_teacher
 from bulletin.cli.output import describe_refusal
-from bulletin.cli.parser import DRY_RUN, EXIT_OK, EXIT_REFUSED, YES, Argument, command, subcommand
+from bulletin.cli.parser import (
+    DRY_RUN,
+    EXIT_OK,
+    EXIT_REFUSED,
+    YES,
+    Argument,
+    command,
+    run_subcommand,
+    subcommand,
+)
 from bulletin.cli.progress import with_progress
 from bulletin.cli.signs_of_use import format_date
 from bulletin.cli.spaces.preview import label_of, show_spaces
@@ -156,7 +165,7 @@ async def _delete(client: CommandRunner, words: Sequence[str], *, yes: bool, dry
     return EXIT_OK if done == len(items) else EXIT_REFUSED
 
 
-@command(
+command(
     "trash",
     N_(
         "The commands 'space trash' and 'channel CHANNEL trash' move spaces and channels to the trash, "
@@ -188,7 +197,4 @@ async def _delete(client: CommandRunner, words: Sequence[str], *, yes: bool, dry
         ),
     ),
     needs_user=True,
-)
-async def trash(client: CommandRunner, **parameters: Any) -> int | None:
-    assert client.options.subcommand is not None, "the command line has been parsed"
-    return await client.options.subcommand.run(client, **parameters)
+)(run_subcommand)

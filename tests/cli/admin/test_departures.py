@@ -2,6 +2,7 @@
 
 import os
 
+from bulletin.runtime.errors import CommandLineError
 from tests.cli.admin.importer.case import ImportCase
 from tests.cli.answers import answer_with
 from tests.core.server.set_up_case import SetUpBoardTestCase
@@ -109,7 +110,9 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
             self.assertEqual(self.err.count(warning), warnings)
 
     def test_option_is_refused_for_a_single_name(self):
-        self.assertEqual(self.run_command("users", "rui", "erase", "--yes", "--unless-in-use"), 2)
+        self.assertRaises(
+            CommandLineError, self.run_command, "users", "rui", "erase", "--yes", "--unless-in-use"
+        )
 
     def test_begun_erasure_finishes(self):
         self.say(self.rui, "oi")

@@ -16,6 +16,7 @@ from bulletin.core.server.reading import author_queries
 from bulletin.core.server.reading.staffing import classes_without_teacher
 from bulletin.i18n import UserError
 from bulletin.roles.server.probes import probe
+from bulletin.runtime.errors import CommandLineError
 from bulletin.storage.sql import author_scans
 from tests.cli.admin.importer.case import ImportCase
 from tests.cli.answers import answer_with
@@ -130,7 +131,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
                 marks, [("ana", "administrator"), (NAME, "administrator"), ("rui", "enrolled"), ("vera",)]
             )
             self.assertIn("recent", self.shown("plan")[0]["people"][1]["doubts"])
-            self.assertEqual(self.run_command("users", NAME, action, "--dry-run", "--yes"), 2)
+            self.assertRaises(CommandLineError, self.run_command, "users", NAME, action, "--dry-run", "--yes")
         self.done("login", **self.she)
 
     def test_lines_of_the_list_of_people_name_exactly_those_people(self):

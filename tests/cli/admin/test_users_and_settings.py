@@ -53,7 +53,7 @@ class AdminCommandTests(LeaderCommandCase):
             self.admin("users", "bia", "mute", "no")
             for user in ("bia", "ana", "bia"):
                 self.assert_succeeds("publish", user=user, channel="geral", message="oi")
-            self.assertEqual(self.admin("users", "bia", "admin", "no", "--delete-recent")[0], 2)
+            self.assertRaises(CommandLineError, self.admin, "users", "bia", "admin", "no", "--delete-recent")
             status, records = self.admin("users", "bia", *action, "--delete-recent")
             self.assertEqual((status, records[-1]["deleted"]), (0, 2))
         posts = self.assert_succeeds("history", channel="geral")["messages"]
@@ -113,7 +113,7 @@ class AdminCommandTests(LeaderCommandCase):
         self.assertEqual(found, [("alertas", "geral"), ("antigo", None)])
         self.assertEqual(self.admin("webhooks", "--channel", "geral"), (0, listed[:1]))
         self.assertEqual(self.admin("webhooks", "revoke", "0" * 32)[0], 1)
-        self.assertEqual(self.admin("webhooks", "revoke")[0], 2)
+        self.assertRaises(CommandLineError, self.admin, "webhooks", "revoke")
         for webhook, token in zip(listed, (key, legacy), strict=True):
             self.assertEqual(self.admin("webhooks", "revoke", webhook["id"])[0], 0)
             self.assert_refused(
@@ -187,7 +187,7 @@ class AdminCommandTests(LeaderCommandCase):
             "create_webhook", user="ana", token=token, channel="geral", name="alertas", key=key
         )
         self.admin("policy", "invite")
-        self.assertEqual(self.admin("users", "ana", "guest", "--keep-webhooks")[0], 2)
+        self.assertRaises(CommandLineError, self.admin, "users", "ana", "guest", "--keep-webhooks")
         self.admin("users", "ana", "guest")
         self.assertIn(b"alertas", self.err.getvalue())
         self.assertIn(b"policy invite", self.err.getvalue(), "the code still creates members")
