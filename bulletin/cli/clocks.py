@@ -95,7 +95,7 @@ def local_keys(reference: str) -> CurveKeys | None:
                 "this directory"
             ),
         ),
-        Option("once", FLAG, N_("print the table once, even in a terminal")),
+        Option("once", FLAG, N_("print the table once, even in a terminal"), excludes=("watch",)),
         Option("watch", FLAG, N_("refresh every second, even without a terminal")),
     ),
 )
@@ -103,8 +103,6 @@ async def clocks(
     client: CommandRunner, reference: str | None, keys: CurveKeys | None, *, once: bool, watch: bool
 ) -> int:
     """Show the accuracy of the servers' clocks, once or every second."""
-    if once and watch:
-        raise UsageError(N_("use either --once or --watch, not both"))
     client.run_until_interrupted()
     show, timeout = client.show, client.options["timeout"]
     endpoint = reference or default_reference(client)

@@ -15,7 +15,6 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.channel_replies import UnreadChannels
 from bulletin.core.operations.replies import PublishedPage
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
 
@@ -51,7 +50,7 @@ _FILTER_PROBLEMS: Final[dict[str, str]] = {
     ),
     CHANNEL,
     attrs.evolve(NUMBER, optional=True),
-    options=(Option("remove", FLAG, N_("unpin the post")),),
+    options=(Option("remove", FLAG, N_("unpin the post"), needs="seq"),),
     covers_channel=True,
 )
 async def pin_command(client: CommandRunner, channel: str, seq: int | None, *, remove: bool) -> None:
@@ -68,8 +67,6 @@ async def pin(host: CommandContext, channel: str, seq: int | None, *, remove: bo
         host.show.say(message, seq=seq, stream=host.board.spelled(channel))
         host.show.record(seq=seq)
         return
-    if remove:
-        raise UsageError(N_("--remove needs the number of a post"))
     page = await host.board.pins(channel)
     posts = list(page.posts)
     if page.more:  # A reply has room for only a few long posts.

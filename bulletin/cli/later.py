@@ -23,7 +23,6 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations.later_replies import SavedItem, Scheduled, ScheduledPost
 from bulletin.core.wire.fields import to_fields
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 from bulletin.system.time_zone import local_zone
 
@@ -109,8 +108,6 @@ async def edit_scheduled(
     once: bool = False,
 ) -> None:
     """Change a scheduled post, and print it as it is now. Without a change, a stopped one resumes."""
-    if weekly and once:
-        raise UsageError(N_("give either --weekly or --once"))
     if weekly:
         _weekly_zone()
     board, time = _board_of(host), read_time(host, at) if at else None
@@ -139,7 +136,11 @@ command(
             N_("change the text or the time, and resume a stopped post"),
             SCHEDULED_NUMBER,
             _OPTIONAL_TEXT,
-            options=(AT, WEEKLY, Option("once", FLAG, N_("stop repeating it after its next time"))),
+            options=(
+                AT,
+                WEEKLY,
+                Option("once", FLAG, N_("stop repeating it after its next time"), excludes=("weekly",)),
+            ),
         ),
         subcommand("send", send_now, N_("send it now; a weekly post keeps its next time"), SCHEDULED_NUMBER),
     ),

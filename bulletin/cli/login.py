@@ -6,6 +6,8 @@ import unicodedata
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 
+import attrs
+
 from bulletin.cli.arguments import USER
 from bulletin.cli.output import CommandContext, describe_refusal, format_time
 from bulletin.cli.parser import Argument, command
@@ -278,8 +280,13 @@ _REVOKE_ALL: Final = Option(
     options=(
         Option("password", _PASSWORD_FLAG, N_("prompt for your password, or set one if you have none")),
         Option("new-password", FLAG, N_("change your password; other devices are logged out")),
-        _REVOKE_ALL,
-        Option("unlink", FLAG, N_("with --new-password: also unlink your single sign-on identity")),
+        attrs.evolve(_REVOKE_ALL, needs="new-password"),
+        Option(
+            "unlink",
+            FLAG,
+            N_("with --new-password: also unlink your single sign-on identity"),
+            needs="new-password",
+        ),
         Option("invite", TEXT, N_("the invitation link or code, if the board requires one")),
     ),
     too_many_arguments=N_(
@@ -297,8 +304,6 @@ async def login(
     unlink: bool,
 ) -> None:
     """Log in, and save or print the token if a password was used."""
-    if (revoke_all or unlink) and not new_password:
-        raise UserError(N_("--revoke-all and --unlink need --new-password."))
     # A script supplies the passwords in the order of the interactive prompts.
     secret = read_variable(client.options.environment, "BULLETIN_PASSWORD")
     # Decode only a password that is not UTF-8. Decoding also changes line breaks, which a password may have.
@@ -377,8 +382,13 @@ async def devices(host: CommandContext) -> None:
     Argument(N_("DEVICE"), "device", optional=True),
     needs_user=True,
     options=(
-        Option("everywhere", FLAG, N_("log out on all devices, and list your bots, webhooks and links")),
-        _REVOKE_ALL,
+        Option(
+            "everywhere",
+            FLAG,
+            N_("log out on all devices, and list your bots, webhooks and links"),
+            excludes=("device",),
+        ),
+        attrs.evolve(_REVOKE_ALL, needs="everywhere"),
     ),
     portuguese="desconectar",
 )
@@ -386,8 +396,6 @@ async def logout(
     host: CommandContext, device: str | None, *, everywhere: bool = False, revoke_all: bool = False
 ) -> None:
     """Log out one device, or all."""
-    if (everywhere and device) or (revoke_all and not everywhere):
-        raise UserError(N_("--everywhere takes no device, and --revoke-all needs --everywhere."))
     if everywhere and await _fetch_logins(host):
         client = cast("CommandRunner", host)  # Slash commands have no options.
         if not await review_grants(client, revoke_all=revoke_all, is_interactive=can_prompt()):

@@ -30,7 +30,6 @@ from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.settings import SetSetting
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
 
 PROBLEMS_SHOWN_MAX: Final = 20
@@ -423,7 +422,11 @@ async def open_group(host: CommandContext, words: Sequence[str]) -> str:
         "same channel again. Everybody needs a password. Without USER, lists your group conversations."
     ),
     Argument(N_("USER"), "words", optional=True, many=True),
-    options=(Option("leave", FLAG, N_("leave the conversation for good; USER may also be its channel")),),
+    options=(
+        Option(
+            "leave", FLAG, N_("leave the conversation for good; USER may also be its channel"), needs="words"
+        ),
+    ),
     needs_user=True,
 )
 async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) -> None:
@@ -455,8 +458,6 @@ async def _leave_group(host: CommandContext, channel: str) -> None:
 
 async def _find_group(host: CommandContext, words: Sequence[str]) -> str:
     """Return the user's existing group conversation that has this channel, or these other members."""
-    if not words:
-        raise UsageError(N_("--leave needs the other members, or the name of the group's channel"))
     groups = await host.board.groups()
     if len(words) == 1 and words[0] in groups:
         return words[0]

@@ -5,6 +5,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+import attrs
+
 from bulletin.cli.arguments import BEFORE, CHANNEL, COUNT_MAX, LOCAL, NUMBER, SINCE, limit_option
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.outage_notice import OutageMonitor
@@ -31,12 +33,14 @@ from bulletin.runtime.option_types import DIRECTORY, Option, integer
 TAIL_CHANNELS_MAX: Final = 900
 """Maximum channels that ``tail`` follows. A proxy allows 1000 topics per subscriber."""
 
+_BEFORE: Final = attrs.evolve(BEFORE, excludes=("since",))
+
 
 @command(
     "read",
     N_("Shows the posts in a channel. Without --since or --before, shows the latest ones."),
     CHANNEL,
-    options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
+    options=(SINCE, _BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
     covers_channel=True,
 )
 async def history(client: CommandRunner, channel: str, **page: Any) -> None:
@@ -56,7 +60,7 @@ async def history(client: CommandRunner, channel: str, **page: Any) -> None:
             ),
         ),
         SINCE,
-        BEFORE,
+        _BEFORE,
         limit_option(PAGE_POSTS_DEFAULT),
         LOCAL,
     ),
@@ -83,8 +87,6 @@ async def _show_page(
     :param mixed: whether the posts come from several channels or inboxes. If so, ``since`` and ``before`` are
         Lamport clock values instead of post numbers.
     """
-    if since is not None and before is not None:
-        raise UsageError(N_("use either --since or --before, not both"))
     page = await read(since=since, before=before, **options)
     for post in page.posts:
         await show_post(client, post, stream=mixed)

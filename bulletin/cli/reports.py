@@ -1,6 +1,7 @@
 """The commands ``report`` and ``reports``."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -9,7 +10,7 @@ import attrs
 from bulletin.cli.arguments import CHANNEL, NUMBER
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
-from bulletin.cli.parser import Argument, command
+from bulletin.cli.parser import Argument, command, run_subcommand, subcommand
 from bulletin.client.attachments import with_description
 from bulletin.client.connection import Refused
 from bulletin.client.downloads import save
@@ -22,11 +23,10 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations.reports import Report
 from bulletin.core.operations.settings import SetSetting
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.option_types import FLAG, Option, integer
+from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 
-_ID: Final = integer(1, CLOCK_MAX)
+_ID: Final = Argument("ID", "id_", integer(1, CLOCK_MAX))
 
 
 @command(
@@ -56,45 +56,24 @@ async def report(
     host.show.record(type="reported", seq=seq, to_moderators=result.to_moderators)
 
 
-@command(
-    "reports",
-    N_(
-        "Lists the open reports that you review. 'dismiss ID' closes one, and 'delete ID' also deletes its "
-        "post. Before that, 'download ID' saves its attachments, and 'mute ID TIME' mutes its author."
-    ),
-    Argument(N_("ACTION"), "words", optional=True, many=True),
-    needs_user=True,
-    portuguese="denuncias",
-)
-async def reports(host: CommandContext, words: Sequence[str] | None) -> None:
+async def _close(host: CommandContext, id_: int, *, deletes: bool) -> None:
     board, show = host.board, host.show
-    match " ".join(words or ()).lower().split():
-        case [] | ["list"]:
-            await _list(host)
-        case ["dismiss" | "delete" as action, typed]:
-            id_, deletes = _ID.parse(typed), action == "delete"
-            await board.close_report(id_, delete=deletes)
-            show.say(N_("The reported post was deleted.") if deletes else N_("The report was dismissed."))
-            if deletes and any(each.id == id_ for each in await board.reports()):
-                show.notice(
-                    N_("There is no room to keep the report, so it stays open. Tell an administrator.")
-                )
-            show.record(type="report_closed", id=id_, deleted=deletes)
-        case ["mute", typed, duration]:
-            seconds, found = parse_duration(duration), await _find(host, typed)
-            if found.accused == ANONYMOUS_NAME and not await board.people_named(found.accused):
-                raise UserError(
-                    N_("This post is anonymous. To mute its author, open the report in the web UI.")
-                )
-            channel = found.channel if found.to_moderators else ""
-            mute = SetSetting(board.user, MUTED, channel, found.accused, seconds, only_higher=True)
-            await board.ask(mute)
-            await _confirm_mute(host, found.accused, channel)
-            show.record(type="muted", user=found.accused, channel=channel, seconds=seconds)
-        case ["download", typed]:
-            await _download(host, await _find(host, typed))
-        case _:
-            raise UsageError(N_("use one of: list, dismiss ID, delete ID, mute ID TIME, download ID"))
+    await board.close_report(id_, delete=deletes)
+    show.say(N_("The reported post was deleted.") if deletes else N_("The report was dismissed."))
+    if deletes and any(each.id == id_ for each in await board.reports()):
+        show.notice(N_("There is no room to keep the report, so it stays open. Tell an administrator."))
+    show.record(type="report_closed", id=id_, deleted=deletes)
+
+
+async def _mute(host: CommandContext, id_: int, seconds: int) -> None:
+    board, found = host.board, await _find(host, id_)
+    if found.accused == ANONYMOUS_NAME and not await board.people_named(found.accused):
+        raise UserError(N_("This post is anonymous. To mute its author, open the report in the web UI."))
+    channel = found.channel if found.to_moderators else ""
+    mute = SetSetting(board.user, MUTED, channel, found.accused, seconds, only_higher=True)
+    await board.ask(mute)
+    await _confirm_mute(host, found.accused, channel)
+    host.show.record(type="muted", user=found.accused, channel=channel, seconds=seconds)
 
 
 async def _confirm_mute(host: CommandContext, user: str, channel: str) -> None:
@@ -107,8 +86,7 @@ async def _confirm_mute(host: CommandContext, user: str, channel: str) -> None:
         host.show.say(N_("{user} is muted on the whole board. The report stays open."), user=user)
 
 
-async def _find(host: CommandContext, typed: str) -> Report:
-    id_ = _ID.parse(typed)
+async def _find(host: CommandContext, id_: int) -> Report:
     for each in await host.board.reports():
         if each.id == id_:
             return each
@@ -145,7 +123,8 @@ def _describe(show: Printer, found: Report, label: str) -> Iterator[str]:
         yield "  " + show.translate(N_("Reason: {reason}"), reason=found.reason)
 
 
-async def _download(host: CommandContext, found: Report) -> None:
+async def _download(host: CommandContext, id_: int) -> None:
+    found = await _find(host, id_)
     if not found.files:
         raise UserError(N_("This post has no attachments."))
     for file in found.files:
@@ -154,3 +133,25 @@ async def _download(host: CommandContext, found: Report) -> None:
         except OSError as error:
             raise UserError(N_("Cannot write {file}: {why}"), file=file.name, why=error.strerror) from None
         host.show.result([escape_controls(str(path))], file=str(path), size=file.size)
+
+
+command(
+    "reports",
+    "",
+    children=(
+        subcommand("list", _list, N_("list the open reports that you review")),
+        subcommand("dismiss", partial(_close, deletes=False), N_("close a report, and keep its post"), _ID),
+        subcommand("delete", partial(_close, deletes=True), N_("close a report, and delete its post"), _ID),
+        subcommand(
+            "mute",
+            _mute,
+            N_("mute the author for a time, such as 2h; the report stays open"),
+            _ID,
+            Argument(N_("TIME"), "seconds", OptionType(parse_duration)),
+        ),
+        subcommand("download", _download, N_("save the attachments of the reported post"), _ID),
+    ),
+    splits_words=True,
+    needs_user=True,
+    portuguese="denuncias",
+)(run_subcommand)

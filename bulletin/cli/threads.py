@@ -14,7 +14,6 @@ from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.operations.threads import ThreadSummary
 from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.publications import to_flat_fields
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
 
 
@@ -27,11 +26,19 @@ from bulletin.runtime.option_types import FLAG, Option
     CHANNEL,
     attrs.evolve(NUMBER, optional=True),
     options=(
-        Option("unresolved", FLAG, N_("list only the threads that are not resolved")),
-        attrs.evolve(BEFORE, doc=N_("list the last threads that begin before this number")),
+        Option("unresolved", FLAG, N_("list only the threads that are not resolved"), excludes=("seq",)),
+        attrs.evolve(
+            BEFORE, doc=N_("list the last threads that begin before this number"), excludes=("seq",)
+        ),
         attrs.evolve(limit_option(PAGE_POSTS_DEFAULT), doc=N_("the maximum number of threads in the list")),
-        Option("follow", FLAG, N_("be notified of later replies in the thread")),
-        Option("unfollow", FLAG, N_("stop being notified of replies in the thread")),
+        Option(
+            "follow",
+            FLAG,
+            N_("be notified of later replies in the thread"),
+            needs="seq",
+            excludes=("unfollow",),
+        ),
+        Option("unfollow", FLAG, N_("stop being notified of replies in the thread"), needs="seq"),
     ),
     covers_channel=True,
 )
@@ -40,16 +47,8 @@ async def thread(host: CommandRunner, channel: str, seq: int | None, **options: 
     follows, unfollows, only_open = (options.pop(name) for name in ("follow", "unfollow", "unresolved"))
     if follows or unfollows:
         host.options.require_user()
-    if follows and unfollows:
-        raise UsageError(N_("use either --follow or --unfollow, not both"))
     if seq is None:
-        if follows or unfollows:
-            raise UsageError(N_("--follow and --unfollow need the number of a post"))
         await list_threads(host, channel, only_open=only_open, **options)
-    elif only_open or options["before"] is not None:
-        raise UsageError(
-            N_("--unresolved and --before select from the list of threads. Leave out the number")
-        )
     elif follows or unfollows:
         await follow(host, channel, seq, remove=unfollows)
     else:

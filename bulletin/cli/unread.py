@@ -13,7 +13,6 @@ from bulletin.core.board.settings import NOTIFY, NOTIFY_NONE
 from bulletin.core.errors import N_
 from bulletin.core.operations.channel_replies import Unread
 from bulletin.core.wire.fields import to_fields
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option
 
 
@@ -26,7 +25,12 @@ from bulletin.runtime.option_types import FLAG, Option
     attrs.evolve(CHANNEL, optional=True),
     attrs.evolve(NUMBER, optional=True),
     options=(
-        Option("clear", FLAG, N_("mark CHANNEL as read; without one, all channels and private messages")),
+        Option(
+            "clear",
+            FLAG,
+            N_("mark CHANNEL as read; without one, all channels and private messages"),
+            excludes=("seq",),
+        ),
     ),
     needs_user=True,
     lists_channels=True,
@@ -34,8 +38,6 @@ from bulletin.runtime.option_types import FLAG, Option
 )
 async def unread(host: CommandContext, channel: str | None, seq: int | None, *, clear: bool) -> None:
     """Mark a post as unread, or with ``clear`` everything as read. Otherwise print the unread counts."""
-    if clear and seq is not None:
-        raise UsageError(N_("--clear marks a whole channel as read. Leave out the number"))
     if clear:
         await mark_read(host, channel)
     elif channel is not None and seq is not None:

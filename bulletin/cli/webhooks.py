@@ -11,7 +11,6 @@ from bulletin.client.options import TEXT
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_, Code
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM
@@ -29,7 +28,7 @@ if TYPE_CHECKING:
     CHANNEL,
     options=(
         Option("name", TEXT, N_("the name that the webhook posts as"), "webhook"),
-        Option("list", FLAG, N_("show the webhooks of the channel")),
+        Option("list", FLAG, N_("show the webhooks of the channel"), excludes=("revoke",)),
         Option("revoke", TEXT, N_("revoke the webhook with this id (see --list)")),
         YES,
     ),
@@ -37,8 +36,6 @@ if TYPE_CHECKING:
 )
 async def webhook(client: CommandRunner, channel: str, *, revoke: str | None, **options: Any) -> None:
     """Create a webhook, or list or revoke webhooks if an option says so."""
-    if options["list"] and revoke:
-        raise UsageError(N_("use either --list or --revoke, not both"))
     if revoke:
         await client.board.revoke_webhook(channel, revoke.strip().lower())
         client.show.result([client.show.translate(N_("The webhook was revoked."))], id=revoke)

@@ -86,8 +86,8 @@ class TakeBackTests(CoreCommandTestCase):
             self.assertIn(advice, self.screen.stderr_lines[0])
 
     def test_option_without_its_action_is_refused(self):
-        self.run_command("logout", "--revoke-all", status=1)
-        self.run_command("login", "ana", "--unlink", status=1)
+        self.run_command("logout", "--revoke-all", status=2)
+        self.run_command("login", "ana", "--unlink", status=2)
         self.assertEqual(len(self.board.settings.logins.tokens("ana")), 2)
 
 

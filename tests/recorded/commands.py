@@ -44,11 +44,16 @@ bulletin search
 bulletin edit
 bulletin delete
 bulletin channel
+bulletin channel geral delete
+bulletin channel geral remove
 bulletin users
 bulletin devices
 bulletin logout
 bulletin clocks
 bulletin user
+bulletin user ana erase
+bulletin user ana remove
+bulletin user --names-from people.csv
 twistd bulletin-client
 twistd bulletin-client interactive
 twistd bulletin-client publish

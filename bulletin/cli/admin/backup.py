@@ -60,11 +60,17 @@ from bulletin.storage.sql.migrations import read_member_of_any_version
             "keep-daily",
             integer(1, 10**6),
             N_("with --keep: also keep the last backup of each of this many days"),
+            needs="keep",
         ),
         Option(
             "scheduled", FLAG, N_("for a timer that runs daily: 'doctor' warns if the next backup is overdue")
         ),
-        Option("unschedule", FLAG, N_("make no backup, but tell 'doctor' that the timer was switched off")),
+        Option(
+            "unschedule",
+            FLAG,
+            N_("make no backup, but tell 'doctor' that the timer was switched off"),
+            excludes=("file", "to", "keep", "scheduled"),
+        ),
     ),
 )
 async def backup(
@@ -77,11 +83,8 @@ async def backup(
     scheduled: bool,
     unschedule: bool,
 ) -> int:
-    if keep_daily and not keep:
-        admin.show.notice(N_("--keep-daily needs --keep."))
-        return EXIT_USAGE
     if unschedule:
-        return _unschedule(admin, has_other_arguments=bool(file or to or keep or scheduled))
+        return _unschedule(admin)
     if file is not None and "BULLETIN_TO" in admin.options.environment:
         to = None  # The variable is also the default of "download --to".
     if (file is None) == (to is None) or (keep is not None and to is None):
@@ -105,10 +108,7 @@ async def backup(
     return status
 
 
-def _unschedule(admin: Admin, *, has_other_arguments: bool) -> int:
-    if has_other_arguments:
-        admin.show.notice(N_("--unschedule makes no backup. Use it alone."))
-        return EXIT_USAGE
+def _unschedule(admin: Admin) -> int:
     if not find_server_directories(admin.options["data"]):
         raise no_data_error(admin.options["data"])
     if not update_status(admin, due=None, failed=None):

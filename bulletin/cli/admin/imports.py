@@ -83,7 +83,12 @@ def _parse_zone(text: str) -> tzinfo:
     options=(
         Option("channel", NAME, N_("the name of the new channel, if the export has only one")),
         Option("names", FILE, N_("a file with lines OLD = NEW, which rename authors and #channels")),
-        Option("private", FLAG, N_("let only its authors read each channel; the default for WhatsApp")),
+        Option(
+            "private",
+            FLAG,
+            N_("let only its authors read each channel; the default for WhatsApp"),
+            excludes=("public",),
+        ),
         Option("public", FLAG, N_("let the whole board read each channel; the default for Slack")),
         Option(
             "links",
@@ -99,8 +104,6 @@ def _parse_zone(text: str) -> tzinfo:
     ),
 )
 async def import_(admin: Admin, export: Path, **options: Any) -> int:
-    if options["private"] and options["public"]:
-        raise UsageError(N_("use either --private or --public, not both"))
     try:
         return await _preview_and_import(admin, export, options)
     except MemoryError:

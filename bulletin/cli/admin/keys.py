@@ -9,7 +9,6 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.topology_file import give_to_owner
 from bulletin.roles.supervisor.layout import DEFAULT_DATA, KEYS_FILE
 from bulletin.runtime import key_options as board_keys
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FILE_NAME, FLAG, Option
 from bulletin.system.paths import exists
 
@@ -27,12 +26,11 @@ from bulletin.system.paths import exists
             "internal",
             FLAG,
             N_("create keys in FILE that protect only the internal ports, and encrypt no client port"),
+            needs="file",
         ),
     ),
 )
 async def keys(admin: Admin, file: str | None, *, internal: bool) -> None:
-    if internal and file is None:
-        raise UsageError(N_("--internal needs a FILE"))
     show, data = admin.show, admin.options["data"]
     if admin.options.boards and not exists(data / KEYS_FILE):
         # Roles that are started by hand don't look for keys in their data directory.

@@ -17,7 +17,6 @@ from bulletin.core.operations.people import LINK_DAYS_MAX, CreateLink, ListLinks
 from bulletin.core.operations.people_replies import About, Link, LinkCreated, LinkList
 from bulletin.core.operations.table import ReadLevel
 from bulletin.roles.supervisor.banner import qr_code
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 
@@ -94,26 +93,33 @@ async def setup(admin: Admin) -> None:
             str(DEFAULT_DAYS[LinkKind.INVITE]),
         ),
         Option("teacher", FLAG, N_("invite one person, who becomes a teacher")),
-        Option("guest", FLAG, N_("invite guests, who read only the channels that they are added to")),
+        Option(
+            "guest",
+            FLAG,
+            N_("invite guests, who read only the channels that they are added to"),
+            excludes=("teacher",),
+        ),
         Option(
             "channel",
             OptionType(lambda text: [each.removeprefix("#") for each in text.split("\0")], repeatable=True),
             N_("with --guest: a public channel that they can read; repeat it for more"),
+            needs="guest",
         ),
-        Option("until", LAST_DAY, N_("with --guest: the last day of their access, as YYYY-MM-DD")),
-        Option("list", FLAG, N_("show the setup, invitation and reset links that still work")),
+        Option(
+            "until", LAST_DAY, N_("with --guest: the last day of their access, as YYYY-MM-DD"), needs="guest"
+        ),
+        Option(
+            "list",
+            FLAG,
+            N_("show the setup, invitation and reset links that still work"),
+            excludes=("revoke",),
+        ),
         Option("revoke", TEXT, N_("revoke the link with this id (see --list)")),
     ),
 )
 async def invite(
     admin: Admin, days: int, revoke: str | None, channel: list[str] | None, until: float | None, **flags: bool
 ) -> None:
-    if (channel or until) and not flags["guest"]:
-        raise UsageError(N_("--channel and --until work only with --guest"))
-    if flags["guest"] and flags["teacher"]:
-        raise UsageError(N_("use either --guest or --teacher, not both"))
-    if revoke is not None and flags["list"]:
-        raise UsageError(N_("use either --list or --revoke, not both"))
     if revoke is not None:
         id_ = revoke.strip().lower()
         await send_request(admin, RevokeLink("", id_))

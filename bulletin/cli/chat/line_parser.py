@@ -147,6 +147,10 @@ def parse_line(line: str, language: Language) -> ParsedCommand | str | None:
         )
     word, rest = _split_first_word(stripped[1:])
     command = find_command(word, language)
+    if command.children:
+        return ParsedCommand(
+            command, command.parse_subcommand([rest], language, slash_name(command, language))
+        )
     return ParsedCommand(command, _parse_arguments(command, rest, language))
 
 
@@ -166,8 +170,10 @@ def split_pasted(text: str) -> list[str]:
             parts[-1] += "\n" + line
         else:
             parts.append(line)
-            in_text = command is None or any(
-                argument.is_text or argument.many for argument in command.arguments
+            in_text = (
+                command is None
+                or command.splits_words
+                or any(argument.is_text or argument.many for argument in command.arguments)
             )
     return parts
 
@@ -326,7 +332,7 @@ def complete(before: str, names: NameCache, language: Language) -> Iterator[Comp
         localized = (slash_name(command, language)[1:] for command in ordered)
         for word in dict.fromkeys([*localized, *commands]):
             if word.startswith(_fold(before[1:])):
-                suffix = " " if commands[word].arguments else ""
+                suffix = " " if commands[word].usage(language) else ""
                 summary = language.translate(commands[word].summary)
                 yield Completion(f"/{word}{suffix}", -len(before), f"/{word}", summary)
     elif partial is not None:

@@ -27,7 +27,6 @@ from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, ROLE
 from bulletin.core.errors import N_
 from bulletin.core.operations.english import VALUES
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.system import SYSTEM
 
@@ -210,8 +209,6 @@ async def join(client: CommandRunner, link: str) -> None:
 async def add_channel(
     client: CommandRunner, space: str, title: str, *, announcements: bool, threads: bool
 ) -> None:
-    if announcements and threads:
-        raise UsageError(N_("use either --announcements or --threads, not both"))
     channel = await client.board.add_space_channel(
         space, title, "announcements" if announcements else "threads" if threads else "chat"
     )
@@ -283,8 +280,6 @@ async def sync(
     **flags: Any,
 ) -> int:
     removal = Removal.MISSING if remove_missing else Removal.LEFT if remove_left else Removal.NOBODY
-    if remove_missing and remove_left:
-        raise UsageError(N_("choose either --remove-missing or --remove-left"))
     words = flags.pop("map")
     job = Sync(
         client,

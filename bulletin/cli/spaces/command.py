@@ -80,7 +80,12 @@ _SUBCOMMANDS: Final = (
         _SPACE,
         _TITLE,
         options=(
-            Option("announcements", FLAG, N_("only owners, moderators and webhooks can post")),
+            Option(
+                "announcements",
+                FLAG,
+                N_("only owners, moderators and webhooks can post"),
+                excludes=("threads",),
+            ),
             Option("threads", FLAG, N_("each post begins a thread")),
         ),
     ),
@@ -200,7 +205,10 @@ _SUBCOMMANDS: Final = (
             Option("adopt", FLAG, N_("take over the spaces whose creator is no administrator")),
             Option("reset", FLAG, N_("remove the spaces' mutes, retention limits and non-owners' webhooks")),
             Option(
-                "remove-missing", FLAG, N_("remove the ordinary members whom the file omits, except bots")
+                "remove-missing",
+                FLAG,
+                N_("remove the ordinary members whom the file omits, except bots"),
+                excludes=("remove-left",),
             ),
             Option("remove-left", FLAG, N_("remove only the ordinary members who the file says have left")),
             Option("teachers", FLAG, N_("make the file's owners teachers, who may also invite new people")),
