@@ -157,7 +157,7 @@ _TEXT: Final = Argument(N_("TEXT"), "TEXT", many=True)
 _NUMBER: Final = Argument(N_("NUMBER"), "NUMBER")
 _ROLE_OPTIONS: Final = ONLY, NAME_COLUMNS, KEEP_WEBHOOKS
 _KEEP_GUEST: Final = Option(
-    "keep-guest", REPEATED_TEXT, N_("a guest who stays in the channel; repeat it for more")
+    "keep-guest", REPEATED_TEXT, N_("a guest who stays in the channel; repeat it for more"), yields=True
 )
 
 

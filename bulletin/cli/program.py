@@ -33,7 +33,10 @@ LOGFILE: Final = "--logfile"
 """The option that writes a log for debugging. It must come before all other options."""
 
 PLAINTEXT: Final = Option(
-    "plaintext", FLAG, N_("send a password to another machine without encryption, and without asking")
+    "plaintext",
+    FLAG,
+    N_("send a password to another machine without encryption, and without asking"),
+    yields=True,
 )
 
 

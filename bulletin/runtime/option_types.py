@@ -62,6 +62,7 @@ class Option:
     :param port: the port for endpoints that lack one. If not given, the port of ``default`` is used.
     :param needs: an option of the same command, or the key of an argument, without which this one is refused.
     :param excludes: such names, with any of which it is refused. Only commands check these two, not roles.
+    :param yields: whether an abbreviation that it shares with another option means that other, older one.
     """
 
     name: str
@@ -71,6 +72,7 @@ class Option:
     port: int | None = None
     needs: str = ""
     excludes: tuple[str, ...] = ()
+    yields: bool = False
 
     @property
     def variable(self) -> str:

@@ -68,6 +68,14 @@ def _has_content(path: Path) -> bool:
         return False
 
 
+def _kept_abbreviations(table: Sequence[Option]) -> dict[str, str]:
+    """Return the abbreviations that only an option which `yields` makes ambiguous, and whom they mean."""
+    older = {option.name for option in table if not option.yields}
+    starts = (each.name[:length] for each in table if each.yields for length in range(1, len(each.name)))
+    meanings = {start: [name for name in older if name.startswith(start)] for start in starts}
+    return {start: names[0] for start, names in meanings.items() if len(names) == 1}
+
+
 class ProgramOptions(dict[str, Any]):
     """Parses one program's options, with the interface that twistd expects of ``usage.Options``.
 
@@ -221,17 +229,19 @@ class ProgramOptions(dict[str, Any]):
             if match is not None and match["name"] in names:
                 template = N_("{given} begins with a dash that is not a hyphen. Type --{option}")
                 raise UsageError(template, given=quote_input(word), option=match["name"])
+        spellings = _kept_abbreviations(table) | {name: name for name in names}
         get_options = getopt.gnu_getopt if anywhere else getopt.getopt
         try:
             options, rest = get_options(
-                list(words), "", [name if name in flags else f"{name}=" for name in names]
+                list(words), "", [word if name in flags else f"{word}=" for word, name in spellings.items()]
             )
         except getopt.GetoptError as error:
             raise self._explain_getopt_error(error.opt, words, table) from None
-        values = {name.removeprefix("--"): text for name, text in options}
+        options = [(spellings[word.removeprefix("--")], text) for word, text in options]
+        values = dict(options)
         for option in table:
             if option.kind.repeatable and option.name in values:
-                values[option.name] = "\0".join(text for name, text in options if name == f"--{option.name}")
+                values[option.name] = "\0".join(text for name, text in options if name == option.name)
         if "help" in values:
             print_and_exit(self.help_about(rest))
         if "version" in values:

@@ -39,6 +39,7 @@ KEEP_INVITATIONS: Final = Option(
     "keep-invitations",
     FLAG,
     N_("with remove, erase or guest: keep the invitations that they could return with"),
+    yields=True,
 )
 
 
