@@ -15,6 +15,7 @@ from bulletin.core.operations import basics as requests
 from bulletin.core.operations.basics import History, ListChannels, Login, Publish, Send
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.publications import CHANGES_TOPIC, HEADS_TOPIC
+from bulletin.runtime.errors import CommandLineError
 from tests.support.command_test_case import CommandTestCase, CoreCommandTestCase
 
 
@@ -25,15 +26,20 @@ class OneShotCommandTests(CommandTestCase):
             (f"tail {' '.join(map(str, range(901)))}", "900"),
             ("tail --since 3 a b", "--since"),
             ("clocks --once --watch", "not both"),
-            ("channel geral muet bia", "Did you mean mute?"),
-            ("channel geral member", "CHANNEL member USER"),
-            ("channel geral ban bia caio", "CHANNEL ban USER"),
             ("channel geral mute bia soon", "'soon'"),
-            ("channel geral private yes", "CHANNEL private"),
         ):
             self.assertEqual(self.run_command(*words.split(), status=2), [])
             (error_line,) = self.screen.stderr_lines
             self.assertIn(expected, error_line)
+
+    def test_wrong_subcommand_is_explained_before_it_runs(self):
+        for words, expected in (
+            ("channel geral muet bia", "Did you mean mute?"),
+            ("channel geral member", "CHANNEL member USER"),
+            ("channel geral ban bia caio", "USER"),
+            ("channel geral private yes", "'yes'"),
+        ):
+            self.assertIn(expected, str(self.assertRaises(CommandLineError, self.begin, *words.split())))
 
     def test_login_greets_new_and_returning_users_in_their_language(self):
         (first,) = self.run_command("login", "ana")
