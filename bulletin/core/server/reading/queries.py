@@ -51,14 +51,11 @@ from bulletin.core.board.settings import (
     FILE,
     FOLLOWING,
     GROUP_LIMIT,
-    GUEST,
-    GUEST_UNTIL,
     HIDDEN_MUTES,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
     MEMBER,
     MUTED,
-    PASSWORD,
     PRIVATE,
     PUSH,
     READ_POSITION,
@@ -94,6 +91,7 @@ from bulletin.core.operations.replies import (
     UserNames,
 )
 from bulletin.core.operations.settings import ShowSettings
+from bulletin.core.operations.settings_replies import AccountSettings, ChannelSettings
 from bulletin.core.operations.table import Query
 from bulletin.core.server.reading.erased_conversation import (
     erased_receivers,
@@ -379,13 +377,14 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
         shown[APPROVED] = is_approved(board.settings, space)
         shown[SPACE_TITLE] = board.settings.get_or_default(SPACE_TITLE, space)
     roles = board.settings.roles.roles_in(channel)
+    computed: ChannelSettings = {"fixados": list(board.settings.posts.pinned(channel))}
     if guests := board.settings.guests.names.intersection(roles) if board.settings.guests.names else None:
-        shown["visitantes"] = nsmallest(BRIEF_ROLES_MAX if is_brief else len(guests), guests)
-        shown["total_visitantes"] = len(guests)
+        computed["visitantes"] = nsmallest(BRIEF_ROLES_MAX if is_brief else len(guests), guests)
+        computed["total_visitantes"] = len(guests)
     if is_brief and len(roles) > BRIEF_ROLES_MAX:
-        shown["total_membros"] = len(roles)
+        computed["total_membros"] = len(roles)
         roles = {user: role for user, role in roles.items() if role != MEMBER}
-    return shown | {ROLE: dict(roles), "fixados": list(board.settings.posts.pinned(channel))}
+    return {**shown, **computed, ROLE: dict(roles)}
 
 
 def _channel_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
@@ -400,17 +399,14 @@ def _channel_settings(board: StateMachine, request: Request, query: ShowSettings
     def permits(rule: CommandRule[Any]) -> bool:
         return check_permission(settings, rule, user, auth, channel, request.time) is None
 
-    return SettingsShown(
-        {
-            **shared,
-            MUTED: dict(visible_mutes(settings, channel, user, auth)),
-            "modera": is_moderator(settings, user, auth, channel),
-            "pode_publicar": is_open and permits(PUBLISH),
-            "pode_fixar": is_open and permits(PIN) and may_pin(settings, user, auth, channel),
-            "pode_todos": may_mention_all(settings, user, auth, channel),
-            "pode_ganchos": permits(CHANGE_WEBHOOK) and may_manage_webhooks(settings, user, auth, channel),
-        }
-    )
+    permissions: ChannelSettings = {
+        "modera": is_moderator(settings, user, auth, channel),
+        "pode_publicar": is_open and permits(PUBLISH),
+        "pode_fixar": is_open and permits(PIN) and may_pin(settings, user, auth, channel),
+        "pode_todos": may_mention_all(settings, user, auth, channel),
+        "pode_ganchos": permits(CHANGE_WEBHOOK) and may_manage_webhooks(settings, user, auth, channel),
+    }
+    return SettingsShown({**shared, **permissions, MUTED: dict(visible_mutes(settings, channel, user, auth))})
 
 
 def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
@@ -426,35 +422,39 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         channels = settings.by_subject(setting)
         return [head.name for head in readable if head.name in channels]
 
-    shown = declared_settings(board, Reader.MEMBERS, subjects) | {
-        PASSWORD: settings.users.has_password(user),
-        ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
+    stored = declared_settings(board, Reader.MEMBERS, subjects)
+    shown: AccountSettings = {
+        "senha": settings.users.has_password(user),
+        "administrador": request.auth_method is not AuthMethod.UNAUTHENTICATED
         and settings.users.is_administrator(user),
         "privados": readable_with(PRIVATE)
         if query.mine or not _lists_all_channels(board, request)
         else _all_private_channels(board, request.user),
         "grupos": _members_of_groups(board, request.user),
+        "visitante": user in settings.guests.names,
+        "visitante_ate": settings.guests.end_of(user),
+        "anuncios": sorted(readable_with(ANNOUNCEMENTS)),
+        "fios": sorted(readable_with(THREADED)),
     }
-    shown[GUEST], shown[GUEST_UNTIL] = user in settings.guests.names, settings.guests.end_of(user)
     if times := {
         name: head.received for name in shown["grupos"] if (head := board.streams.by_name[name]).seq
     }:
         shown["grupos_recebido"] = times
-    shown |= {kind: sorted(readable_with(kind)) for kind in (ANNOUNCEMENTS, THREADED)}
     if has_admin_rights(settings, request.user, request.auth_method):
         shown["sem_dono"] = sorted(settings.channels.ownerless_at(request.time) - settings.trash.hidden)
     if imported := {name: last_imported_seq(settings, name) for name in readable_with(IMPORTED_CHANNEL)}:
         shown["importados"] = imported
     if request.user == user or not settings.users.has_password(user):
-        shown |= declared_settings(board, Reader.SELF, subjects)
-        shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
+        stored |= declared_settings(board, Reader.SELF, subjects)
+        shown["seguindo"] = thread_values(settings, FOLLOWING, user)
+        shown["lido_fios"] = thread_values(settings, THREAD_READ, user)
         # A guest can block any name that they guess, and must not learn of that person's bots and webhooks.
         blocked = set(Sight(settings, request.user).among(blocked_authors(settings, user)))
         shown["autores_bloqueados"] = sorted(blocked.union(settings.get_all(BLOCKED, user)))
-        shown["ganchos_bloqueados"] = sorted(map(list, blocked_webhooks(settings, user, blocked)))
+        shown["ganchos_bloqueados"] = sorted(blocked_webhooks(settings, user, blocked))
         shown["em_sossego"] = is_quiet(settings, user, request.time)
-        shown[PUSH] = bool(settings.get_all(PUSH, user))
-        shown[TOKEN] = {
+        shown["push"] = bool(settings.get_all(PUSH, user))
+        shown["ficha"] = {
             id_: {
                 "aparelho": token.device,
                 "desde": token.issued_at,
@@ -463,16 +463,16 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
             }
             for id_, token in settings.logins.tokens(user).items()
         }
-        if request.token in shown[TOKEN]:
-            shown[TOKEN][request.token]["renew_at"] = settings.logins.renewal_due_at(request.token)
+        if request.token in shown["ficha"]:
+            shown["ficha"][request.token]["renew_at"] = settings.logins.renewal_due_at(request.token)
     if request.user == user != "":
         shown |= _settings_for_login(board, user, readable, request.time)
-    return SettingsShown(without_others(shown, user) if is_guest else shown)
+    return SettingsShown({**(without_others(stored, user) if is_guest else stored), **shown})
 
 
 def _settings_for_login(
     board: StateMachine, user: str, readable: list[StreamHead], time: float
-) -> dict[str, Any]:
+) -> AccountSettings:
     """Return those of a user's settings that only their own token gets."""
     settings, streams = board.settings, board.streams.by_name
     shown = own_sso_settings(settings, user)
@@ -490,7 +490,7 @@ def _settings_for_login(
     if kept := kept_reports_for(settings, user, time):
         shown["provas"] = len(kept)
     if bool(settings.get_all(SAVED, user)) or settings.get_all(SCHEDULED, user):
-        shown["depois"] = True  # Otherwise a client needn't ask for them.
+        shown["depois"] = True
     shown["novos"] = _unopened_channels(board, user, readable, private)
     return shown
 

@@ -1,13 +1,14 @@
 """Resolves the queries in :mod:`bulletin.core.operations.sso`."""
 
-from typing import Any, Final
+from typing import Final
 
 from bulletin.core.board.access.identities import can_log_in_with_password, linked_identity
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.settings import PAGE_URL, PROVIDER
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import KIB
+from bulletin.core.operations.settings_replies import AccountSettings
 from bulletin.core.operations.sso import ListUnlinked, ProviderShown, ShowProvider, UnlinkedAccounts
 from bulletin.core.server.reading.read_access import Askers, resolves
 from bulletin.core.server.request_steps import Request
@@ -57,13 +58,13 @@ def _list_unlinked(board: StateMachine, _request: Request, query: ListUnlinked) 
     return UnlinkedAccounts(tuple(unlinked), names[-1] if more else "", more)
 
 
-def own_sso_settings(settings: BoardSettings, user: str) -> dict[str, Any]:
+def own_sso_settings(settings: BoardSettings, user: str) -> AccountSettings:
     """Return what an authenticated user's settings say about single sign-on: nothing without a provider."""
     provider = settings.logins.provider
     if provider is None:
         return {}
     return {
-        PROVIDER: {
+        "provedor": {
             "label": provider.label,
             "linked": linked_identity(settings, user) is not None,
             "password_login": can_log_in_with_password(settings, user),
