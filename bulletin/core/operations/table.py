@@ -163,6 +163,10 @@ class Write(BaseRequest[Reply_co]):
         """Return the users and channels that it creates or addresses, to refuse imitations and correct typos."""
         return ()
 
+    def is_from_forge(self) -> bool:
+        """Return whether it reports a code forge's event, for which the rate limit allows a larger burst."""
+        return False
+
     def is_careful(self) -> bool:
         """Return whether to refuse a name that differs from an existing one only in case."""
         return getattr(self, "careful", False)

@@ -136,3 +136,6 @@ class PublishByWebhook(Write[Posted]):
 
     def draft(self) -> Draft:
         return posts.PUBLISH.draft(self.channel, None, self.message)
+
+    def is_from_forge(self) -> bool:
+        return self.from_forge

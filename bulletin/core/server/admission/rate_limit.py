@@ -17,8 +17,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
-from bulletin.core.operations.table import SECRETS, Query, Tariff
-from bulletin.core.operations.webhooks import PublishByWebhook
+from bulletin.core.operations.table import SECRETS, Query, Tariff, Write
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
 
@@ -97,10 +96,10 @@ def _is_exempt(request: Request, name: str, is_proven: bool, settings: BoardSett
 def _bucket_key(request: Request, name: str, settings: BoardSettings, time: float) -> str:
     """Return the key of the bucket for a request whose token proves its name."""
     operation, token = request.operation, request.incoming.token
-    if isinstance(operation, PublishByWebhook) and token is not None:
-        webhook = token_id(token)
-        if settings.webhooks.name_of(operation.channel, webhook):  # else it is a login's token
-            return f"{operation.channel}\n{webhook}{_FORGE if operation.from_forge else ''}"
+    if isinstance(operation, Write) and operation.operation.by_webhook and token:
+        draft, webhook = operation.draft(), token_id(token)
+        if draft and settings.webhooks.name_of(draft.target, webhook):  # else it is a login's token
+            return f"{draft.target}\n{webhook}{_FORGE if operation.is_from_forge() else ''}"
     account = settings.bots.account_of(name)
     if account == name:
         return account
