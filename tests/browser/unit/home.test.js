@@ -379,15 +379,12 @@ test("a draft does not give away the user's anonymous question", async (t) => {
   assert.deepEqual(shown(), [undefined, 2]);
 });
 
-test("the offline copy has the first posts of the drafts' threads, which a copy from 1.5.0 lacks", async (t) => {
+test("the offline copy has the first posts of the drafts' threads", async (t) => {
   const { store, home, write } = homeWithDrafts(t);
   await write([2]);
-  const { drafts, ...older } = structuredClone(home.snapshot());
-  for (const [snapshot, seq] of [[{ ...older, drafts }, 2], [older, undefined]]) {
-    const offline = new HomeState(store, () => []);
-    offline.restore(snapshot);
-    assert.deepEqual(offline.drafts.threads.map((thread) => thread.post?.seq), [seq]);
-  }
+  const offline = new HomeState(store, () => []);
+  offline.restore(structuredClone(home.snapshot()));
+  assert.deepEqual(offline.drafts.threads.map((thread) => thread.post?.seq), [2]);
 });
 
 test('all threads with a draft are listed, but only 30 of their posts are read', async (t) => {

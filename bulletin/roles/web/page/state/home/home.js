@@ -90,8 +90,8 @@ export class HomeState {
     };
   }
 
-  /** @param {ReturnType<HomeState['snapshot']>} snapshot One from version 1.5.0 lacks `drafts`. */
-  restore({ channels, spaces, mentions, drafts = [] }) {
+  /** @param {ReturnType<HomeState['snapshot']>} snapshot */
+  restore({ channels, spaces, mentions, drafts }) {
     this.spaces.channels = channels;
     for (const row of spaces) this.spaces.rows.put(row);
     for (const row of mentions) this.mentions.rows.put(row);

@@ -14,7 +14,7 @@ import { refill } from './refill.js';
 
 const KEY = 'copy';
 const WRITER = 'copy-writer';
-const FORMAT = 2; // raise it when a `snapshot` changes
+const FORMAT = 3; // raise it when a `snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const LOSSES = ['settings', 'channels', 'channel']; // the events that can take a channel away
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
