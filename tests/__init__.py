@@ -17,8 +17,11 @@ if "TEST_STATE_HOME" not in os.environ:
     atexit.register(_state_home.cleanup)
     os.environ["TEST_STATE_HOME"] = os.environ["XDG_STATE_HOME"] = _state_home.name
 
-# Scenarios and benchmarks import this package too, without trial.
-if trial := sys.modules.get("twisted.trial._synctest"):
+IS_UNDER_TRIAL = "twisted.trial._synctest" in sys.modules
+"""Scenarios and benchmarks import this package too, without trial."""
+
+if IS_UNDER_TRIAL:
+    trial = sys.modules["twisted.trial._synctest"]
     # Before each test, trial resets every module's cache of warnings. Its change of the filters does that too.
     trial._setWarningRegistryToNone = lambda _modules: None  # type: ignore[attr-defined]
     # Trial leaves the checkout, but subprocesses import the test equipment. With -j, trial does this itself.

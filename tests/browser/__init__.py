@@ -11,10 +11,11 @@ The modules ``test_*``, by subject::
     unread posts    unread, inbox, attention, devices, push
     connection      loading, early_reads, refresh, convergence, wandering, offline, storage, new_build, proxies
     other pages     cluster_page, laboratory, cross_origin
-    the driver      clicking
+    the driver      clicking, shortcut
     no browser      javascript_units, which runs ``unit/`` with Node.js
 
-``base``, ``driver`` and ``clicking`` drive the browser. ``relay`` and ``overload`` cause faults.
+``base``, ``driver``, ``clicking``, ``chromium``, ``shortcut`` and ``devtools`` drive the browser.
+``relay`` and ``overload`` cause faults.
 ``firefox_push_service`` and ``laboratory_board`` run what some tests need, and ``unread_model`` decides what
 must be unread.
 """

@@ -1,23 +1,22 @@
 """Starts Chromium: one browser that all people of a process share, or one with a profile on disk."""
 
 import atexit
-import json
 import tempfile
+from contextlib import contextmanager
 from functools import cache
 from threading import RLock
-from urllib.request import ProxyHandler, build_opener
 
-import websocket
 from selenium import webdriver
 from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.switch_to import SwitchTo
 
+from tests import IS_UNDER_TRIAL
+from tests.browser.devtools import DevTools
+from tests.browser.shortcut import Shortcut
 from tests.equipment.torture.waiting import until
 from tests.support.optional import CHROMEDRIVER, CHROMIUM, HEADLESS_SHELL
-
-DEVTOOLS_TIMEOUT_SECONDS = 60
 
 SWITCHES = (
     "no-sandbox",  # tests may run as root
@@ -35,6 +34,15 @@ SWITCHES = (
     "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
 )
 
+THRIFTY_SWITCHES = (
+    # Each frame and each request would pass through one more process.
+    "in-process-gpu",
+    "enable-features=NetworkServiceInProcess2",
+    # A test's page is gone before optimized code pays for its compilation.
+    "js-flags=--max-opt=1,--min-semi-space-size=16",
+)
+"""These save CPU time in the tests. A benchmark goes without them, to measure what users get."""
+
 
 def launch(profile, language, *, is_shared=False):
     """Start a browser and return its WebDriver."""
@@ -45,32 +53,12 @@ def launch(profile, language, *, is_shared=False):
     else:
         options.binary_location = CHROMIUM.path
         options.add_argument("--headless=new")
-    for switch in (*SWITCHES, f"accept-lang={language}", f"user-data-dir={profile}"):
+    thrifty = THRIFTY_SWITCHES if IS_UNDER_TRIAL else ()
+    for switch in (*SWITCHES, *thrifty, f"accept-lang={language}", f"user-data-dir={profile}"):
         options.add_argument(f"--{switch}")
     # ChromeDriver would mix the consoles of all contexts.
     options.set_capability("goog:loggingPrefs", {"browser": "OFF" if is_shared else "ALL"})
     return webdriver.Chrome(options, Service(CHROMEDRIVER.path))
-
-
-class DevTools:
-    """A connection to the browser itself. ChromeDriver passes DevTools commands only to tabs."""
-
-    def __init__(self, address):
-        with build_opener(ProxyHandler({})).open(f"http://{address}/json/version") as response:
-            url = json.load(response)["webSocketDebuggerUrl"]
-        self._socket = websocket.create_connection(
-            url, DEVTOOLS_TIMEOUT_SECONDS, suppress_origin=True, http_no_proxy=["*"]
-        )
-        self.close = self._socket.shutdown
-        self.events = []
-
-    def call(self, method, session=None, **params):
-        """Return a command's result, and collect the events that precede it."""
-        self._socket.send(json.dumps({"id": 1, "method": method, "params": params, **(session or {})}))
-        while "id" not in (message := json.loads(self._socket.recv())):
-            self.events.append(message)
-        assert "result" in message, (method, message)
-        return message["result"]
 
 
 class SharedBrowser:
@@ -108,6 +96,8 @@ class Context(webdriver.Chrome):
         self._language = language
         self._devtools = DevTools(self.capabilities["goog:chromeOptions"]["debuggerAddress"])
         self._context = self._devtools.call("Target.createBrowserContext")
+        self._shortcuts = {}
+        self.takes_shortcut = False
         self.open_window()
 
     def open_window(self):
@@ -116,7 +106,8 @@ class Context(webdriver.Chrome):
         self._tab = call("Target.createTarget", url="about:blank", newWindow=True, **self._context)[
             "targetId"
         ]
-        session = self._tab_session = call("Target.attachToTarget", targetId=self._tab, flatten=True)
+        shortcut = self._shortcuts[self._tab] = Shortcut(self, self._devtools, self._tab, self._wait_for_page)
+        session = self._tab_session = shortcut.session
         call("Log.enable", session)
         call("Runtime.enable", session)
         call("Emulation.setFocusEmulationEnabled", session, enabled=True)
@@ -126,6 +117,15 @@ class Context(webdriver.Chrome):
     def execute(self, driver_command, params=None):
         if driver_command == Command.SWITCH_TO_WINDOW:
             self._tab = params["handle"]
+        with _turn:
+            shortcut = self.takes_shortcut and self._shortcuts.get(self._tab)
+            response = shortcut and shortcut.execute(driver_command, params)
+            return response or self._execute_in_chromedriver(driver_command, params)
+
+    def _wait_for_page(self):
+        self._execute_in_chromedriver(Command.GET_TITLE, None)
+
+    def _execute_in_chromedriver(self, driver_command, params):
         with _turn:
             if self._shared.current_tab != self._tab:
                 super().execute(Command.SWITCH_TO_WINDOW, {"handle": self._tab})
@@ -162,6 +162,17 @@ class Context(webdriver.Chrome):
     def quit(self):
         self._devtools.call("Target.disposeBrowserContext", **self._context)
         self._devtools.close()
+
+
+@contextmanager
+def shortcut_for(driver):
+    """Let the scripts and mouse events of a block bypass ChromeDriver, if the driver is a `Context`."""
+    outer = getattr(driver, "takes_shortcut", False)
+    driver.takes_shortcut = True
+    try:
+        yield
+    finally:
+        driver.takes_shortcut = outer
 
 
 def _params(events, method):

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from selenium.webdriver.remote.command import Command
 
+from tests.browser.chromium import shortcut_for
 from tests.equipment.torture.waiting import until
 
 TIMEOUT_SECONDS = 60
@@ -30,7 +31,8 @@ HAS_MISSED = "return window.removeClickGuard?.()"
 
 def click(element):
     """Click an element, and repeat the click if it missed. The page sees only the one that hit."""
-    until(lambda: _try_click(element), "a click that hits its element", TIMEOUT_SECONDS)
+    with shortcut_for(element.parent):
+        until(lambda: _try_click(element), "a click that hits its element", TIMEOUT_SECONDS)
 
 
 def _try_click(element):

@@ -10,7 +10,6 @@ from pathlib import Path
 from selenium import webdriver
 from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
 from selenium.webdriver.common.action_chains import ActionChains
-from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.remote.command import Command
 from selenium.webdriver.remote.webelement import WebElement
@@ -94,7 +93,10 @@ class LocatedElement(WebElement):
             if command == Command.CLICK_ELEMENT:
                 return clicking.click(self)
             if command == Command.SEND_KEYS_TO_ELEMENT:
-                self.parent.execute_script(FOCUS_FIELD, self)  # ChromeDriver would run a dozen large scripts
+                with chromium.shortcut_for(self.parent):
+                    self.parent.execute_script(
+                        FOCUS_FIELD, self
+                    )  # ChromeDriver would run a dozen large scripts
         return super()._execute(command, params)
 
 
@@ -171,7 +173,7 @@ class Person:
         command("Emulation.setEmulatedMedia", {"features": [scheme, reduced_motion]})
 
     def find_all(self, selector):
-        return self.driver.find_elements(By.CSS_SELECTOR, selector)
+        return self.run("return [...document.querySelectorAll(arguments[0])]", selector)
 
     def find(self, selector):
         """Wait for a visible element that matches the selector, and return the first one."""
@@ -187,7 +189,8 @@ class Person:
     def wait_until(self, condition, description, every=POLL_SECONDS):
         def check():
             try:
-                return condition()
+                with chromium.shortcut_for(self.driver):
+                    return condition()
             except WebDriverException as error:
                 if not is_stale(error):
                     raise
@@ -219,8 +222,9 @@ class Person:
 
         Without axe-core this skips the rest of the test, so ask ``self.can_use(AXE_CORE)`` first.
         """
-        if not self.run("return Boolean(window.axe)"):
-            self.run(Path(AXE_CORE.path).read_text())
+        with chromium.shortcut_for(self.driver):
+            if not self.run("return Boolean(window.axe)"):
+                self.run(Path(AXE_CORE.path).read_text())
         violations = self.driver.execute_async_script(
             "axe.run({resultTypes: ['violations']}).then((found) => arguments[0](found.violations))"
         )
