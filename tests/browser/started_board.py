@@ -3,13 +3,14 @@
 import os
 import re
 import signal
-import subprocess
 import sys
 from pathlib import Path
 
+from bulletin.cli.main import main
 from bulletin.roles.supervisor.layout import WEB_PORT_OFFSET
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS
 from tests.equipment.torture.cluster import free_base_port
+from tests.equipment.torture.forked import Forked
 from tests.equipment.torture.waiting import until
 
 ROOT = Path(__file__).parents[2]
@@ -24,15 +25,10 @@ class StartedBoard:
         self.address = f"http://127.0.0.1:{base + WEB_PORT_OFFSET}"
         self.folder = folder
         self._output = folder / "output.txt"
-        with self._output.open("w") as output:
-            self._process = subprocess.Popen(
-                [*BULLETIN, "start", "--servers", "1", "--base-port", str(base), *options],
-                cwd=folder,
-                env=os.environ | {"PYTHONPATH": str(ROOT), "XDG_CONFIG_HOME": str(folder)},
-                stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=subprocess.STDOUT,
-            )
+        self._output.write_text("")
+        words = ["start", "--servers", "1", "--base-port", str(base), *options]
+        environment = os.environ | {"PYTHONPATH": str(ROOT), "XDG_CONFIG_HOME": str(folder)}
+        self._process = Forked(words, folder, (self._output, self._output), environment, main)
 
     def setup_link(self):
         """Wait for the setup link that the board prints."""

@@ -9,7 +9,7 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.base import BrowserCase
 from tests.browser.gestures import PICTURE
 from tests.browser.stand_ins import HOLD_SHORT_TIMEOUTS, LATE_CLOSE_EVENTS, UNDECIDED_PERMISSION
-from tests.recorded.sample_data import RUN_SHORT, command
+from tests.equipment.torture.forked import run
 
 PASSWORD = "segredos"
 FITS = """
@@ -180,7 +180,7 @@ class DailyUseTests(BrowserCase):
         marta.expect(lambda: marta.first_visible("#notification-offer")).to_be_absent()
 
     def test_first_day_with_a_mouse(self):
-        command("--data", self.board.data(self.board.servers[0]), "user", "marta", "admin", program=RUN_SHORT)
+        run("bulletin-admin", "--data", self.board.folder, "users", "marta", "admin").check_returncode()
         marta = self.open(UNDECIDED_PERMISSION)
         marta.find("#step-invite")
         self.check_screen(marta, "first-steps")

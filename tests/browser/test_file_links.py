@@ -14,7 +14,7 @@ from tests.browser.base import IS_DOWNLOADED
 from tests.browser.class_case import PASSWORD, ClassCase
 from tests.browser.other_browsers import FirefoxPerson, WebKitPerson
 from tests.browser.screen_sizes import COMPUTER
-from tests.recorded.sample_data import RUN_SHORT, command
+from tests.equipment.torture.forked import run
 from tests.support.optional import FIREFOX, GECKODRIVER, WEBKIT, XVFB, require
 
 ADDRESSES = """
@@ -98,13 +98,7 @@ class FileLinkTests(ClassCase):
         self.expect_picture(pupil)
 
     def test_address_is_copied_with_the_public_url_and_followed_with_the_pages_own(self):
-        command(
-            "--data",
-            self.board.data(self.board.servers[0]),
-            "page",
-            "http://board.invalid",
-            program=RUN_SHORT,
-        )
+        run("bulletin-admin", "--data", self.board.folder, "page", "http://board.invalid").check_returncode()
         pupil = self.person("bia")
         pupil.log_in_with_password(PASSWORD, "/#Calculo")
         link = pupil.find("a[href*='lista.pdf']")

@@ -3,6 +3,7 @@
 import re
 
 from tests.browser.base import BrowserCase
+from tests.equipment.torture.forked import run
 from tests.recorded.sample_data import RUN_SHORT, command
 
 HISTORY_REQUESTS = (
@@ -14,12 +15,12 @@ HISTORY_REQUESTS = (
 class FloodTests(BrowserCase):
     def test_flood_leaves_no_trace(self):
         def administer(*words):
-            return command("--data", self.board.data(self.board.servers[0]), *words, program=RUN_SHORT)
+            run("bulletin-admin", "--data", self.board.folder, *words).check_returncode()
 
         write, key = self.page.write, "bib_" + "k" * 32
         write("channel", channel="geral")
         write("add_bot", token=write("login", user="ana", password="segredo")["token"], name="robo", key=key)
-        administer("user", "ana", "admin")
+        administer("users", "ana", "admin")
         administer("limits", "--rate", "on", "--exempt", "robo")
         write("channel", channel="outro")
         ana = self.person("ana")

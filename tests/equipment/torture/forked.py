@@ -4,8 +4,8 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
-from multiprocessing import get_context, parent_process
+from collections.abc import Callable, Mapping, Sequence
+from multiprocessing import current_process, get_context, parent_process
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Thread
@@ -20,14 +20,20 @@ _CONTEXT.set_forkserver_preload(["__main__", __name__, "tests.equipment.torture.
 class Forked:
     """A forked twistd process with the subset of the `subprocess.Popen` interface that tests need.
 
-    :param argv: twistd's command line.
+    :param argv: the command line, without the program's name.
     :param outputs: the files to which standard output and standard error are appended.
+    :param main: the program's entry point, such as that of ``bulletin``.
     """
 
     def __init__(
-        self, argv: Sequence[str], folder: Path, outputs: tuple[Path, Path], environment: Mapping[str, str]
+        self,
+        argv: Sequence[str],
+        folder: Path,
+        outputs: tuple[Path, Path],
+        environment: Mapping[str, str],
+        main: Callable[[], object] = twistd.run,
     ) -> None:
-        arguments = list(argv), folder, outputs, dict(environment)
+        arguments = list(argv), folder, outputs, dict(environment), main
         self._process = _CONTEXT.Process(target=_run, args=arguments, daemon=True)
         self._process.start()
         self.pid = self._process.pid or 0
@@ -75,9 +81,14 @@ def _end_with_parent() -> None:
 
 
 def _run(
-    argv: Sequence[str], folder: Path, outputs: tuple[Path, Path], environment: Mapping[str, str]
+    argv: Sequence[str],
+    folder: Path,
+    outputs: tuple[Path, Path],
+    environment: Mapping[str, str],
+    main: Callable[[], object],
 ) -> None:
     Thread(target=_end_with_parent, daemon=True).start()
+    current_process().daemon = False  # a daemon may not start roles, as ``bulletin start`` does
     os.environ.clear()
     os.environ.update(environment)
     os.chdir(folder)
@@ -90,4 +101,4 @@ def _run(
     vars(inherited_reactor).clear()
     inherited_reactor.__init__()  # a reactor does not survive a fork
     sys.argv = ["-c", *argv]
-    twistd.run()  # type: ignore[no-untyped-call]
+    main()
