@@ -93,9 +93,11 @@ class BusyWeekTests(BrowserCase):
         ana.expect(
             lambda: ana.find("#thread-title").text in {each.text for each in busy_week.OLD_SUBJECTS}
         ).to_be_true()
+        self.check_buttons_of_a_tapped_post_leave_its_text_free(ana)
 
-    def test_buttons_of_a_tapped_post_leave_its_text_free(self):
-        ana = self.ana(f"/#{busy_week.OTHER_CHANNEL}", PHONE)
+    def check_buttons_of_a_tapped_post_leave_its_text_free(self, ana):
+        ana.open(f"/#{busy_week.OTHER_CHANNEL}")
+        ana.wait_until_idle()
         for number in range(2):
             last = self.week.say(
                 "gil",

@@ -126,6 +126,13 @@ class HomeTests(BrowserCase):
         teacher.find("#text").send_keys("Sim.")
         teacher.wait_until_idle()
         self.assertGreaterEqual(teacher.run("return chain.getBoundingClientRect().top"), 0)
+        self.check_an_owner_sees_unread_threads_outside_spaces(teacher)
+
+    def check_an_owner_sees_unread_threads_outside_spaces(self, teacher):
+        self.act("marta", "channel", channel="incidentes", threads=True)
+        self.act("bia", "publish", channel="incidentes", message="Disco cheio")
+        teacher.open("/#@")
+        wait_for_texts(teacher, "#home-channels [href='#incidentes'] .count", ["1"])
 
     def test_answers_to_an_anonymous_question_stay_folded_when_it_is_not_listed(self):
         self.create_class("Física")
@@ -139,13 +146,6 @@ class HomeTests(BrowserCase):
         self.assertNotIn("segredo", pupil.find("#home").text)
         pupil.find("#home-anonymous").click()
         pupil.expect_text("#home-mentions").to_contain("guardado")
-
-    def test_an_owner_sees_unread_threads_outside_spaces(self):
-        self.act("marta", "channel", channel="incidentes", threads=True)
-        self.act("bia", "publish", channel="incidentes", message="Disco cheio")
-        owner = self.person("marta")
-        owner.log_in_with_password(PASSWORD, "/#@")
-        wait_for_texts(owner, "#home-channels [href='#incidentes'] .count", ["1"])
 
     def test_offline_the_staff_learn_of_a_missing_reply_and_can_keep_its_question_waiting(self):
         self.create_class("Cálculo")

@@ -83,13 +83,16 @@ class IphoneTests(BrowserCase):
         (top, bottom), _, (_, button_bottom) = self.layout_above_keyboard("#scroller", "#text", "#send")
         self.assertGreaterEqual(bottom - max(top, 0), ABOVE_KEYBOARD / 2)
         self.assertLessEqual(button_bottom, ABOVE_KEYBOARD)
+        self.check_pickers_and_a_tablets_side_panel_stay_above_the_keyboard()
 
-    def test_pickers_and_a_tablets_side_panel_stay_above_the_keyboard(self):
+    def check_pickers_and_a_tablets_side_panel_stay_above_the_keyboard(self):
         ana = self.ana
         names = [f"colleague-{number}" for number in range(6)]
         for name in names:
             self.page.write("login", user=name)
-        ana.log_in("/#geral")
+        ana.set_viewport(*ana.size)
+        ana.open("/#geral")
+        ana.wait_until_gone("#chain")
         ana.find("#search-open").click()
         ana.find("#search.beside")
         self.layout_above_keyboard("#search", width=TABLET_WIDTH)

@@ -334,13 +334,13 @@ class QuestionTests(ClassCase):
                 for seq in each.get("marked", ())
             ]
         ).to_equal([1])
+        self.check_a_new_space_can_allow_anonymous_questions(pupil)
 
-    def test_a_new_space_can_allow_anonymous_questions(self):
-        teacher = self.enter("marta", COMPUTER)
-        teacher.find("#new-channel").click()
-        teacher.find("#space-instead").click()
-        teacher.find("#space-anonymous").click()
-        teacher.find("#space-name").send_keys("Fisica", Keys.ENTER)
-        teacher.find("#tab-links")
-        _, channel = self.act("marta", "settings", channel=None)["settings"]["fios"]
-        self.assertTrue(self.act("marta", "settings", channel=channel)["settings"]["anonymous_questions"])
+    def check_a_new_space_can_allow_anonymous_questions(self, owner):
+        owner.find("#new-channel").click()
+        owner.find("#space-instead").click()
+        owner.find("#space-anonymous").click()
+        owner.find("#space-name").send_keys("Fisica", Keys.ENTER)
+        owner.find("#tab-links")
+        _, channel = self.act("jp", "settings", channel=None)["settings"]["fios"]
+        self.assertTrue(self.act("jp", "settings", channel=channel)["settings"]["anonymous_questions"])

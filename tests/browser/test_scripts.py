@@ -58,11 +58,11 @@ class ScriptTests(BrowserCase):
             reader.expect(
                 lambda: min(reader.run(EDGES, ".text li", "left")) - reader.run(EDGES, ".who", "left")[0] < 20
             ).to_equal(True)
+        self.check_code_keeps_its_order_in_a_right_to_left_post(reader)
 
-    def test_code_keeps_its_order_in_a_right_to_left_post(self):
+    def check_code_keeps_its_order_in_a_right_to_left_post(self, reader):
         self.page.write("publish", user="דני", channel="geral", message="נסו את `--help` שוב\n```\nls\n```")
-        reader = self.person("ana")
-        reader.log_in("/#geral")
+        reader.set_viewport(1200, 800)
         code = reader.find(".text code")
         reader.expect(lambda: reader.run(FIRST_CHARACTER, code) - code.rect["x"] < 10).to_equal(True)
         reader.expect(lambda: code.rect["x"] - reader.find(".who").rect["x"] < 400).to_equal(True)

@@ -147,8 +147,9 @@ class WritingTests(WritingCase):
         ana.run(PRESS_ENTER, field, {"keyCode": 13})
         ana.wait_for_posts(["こんにちは"])
         ana.expect(ana.post_texts).to_equal([shown, "こんにちは"])
+        self.check_posting_works_when_storage_is_full()
 
-    def test_posting_works_when_storage_is_full(self):
+    def check_posting_works_when_storage_is_full(self):
         """Posts are also queued while the board is down."""
         ana = self.ana
         ana.run(FILL_STORAGE)
@@ -164,8 +165,11 @@ class WritingTests(WritingCase):
         ana.wait_for_posts(["Cabe?", "Espera"])
         ana.wait_until(lambda: not ana.run(blocks_unload), "the reply, which may follow the post's event")
 
+
+class BlockedStorageTests(BrowserCase):
     def test_page_works_when_storage_is_blocked(self):
         """Only passwords need cookies. The page explains that instead of locking the user out."""
+        self.page.write("channel", channel="geral")
         bia = CookieBlockingPerson(self.page, "bia", full_browser=True)
         self.addCleanup(bia.quit)
         bia.log_in("/#geral")
@@ -309,6 +313,19 @@ class TwoBoardsTests(SynchronousTestCase):
         ana.wait_until(lambda: ana.find_all("link[rel=manifest]"), "a manifest")
         found = ana.driver.execute_cdp_cmd("Page.getInstallabilityErrors", {})
         self.assertEqual(found, {"installabilityErrors": []})
+        self.check_post_that_is_too_large_for_the_proxy_is_given_back_and_does_not_block_the_next()
+
+    def check_post_that_is_too_large_for_the_proxy_is_given_back_and_does_not_block_the_next(self):
+        ana, text = self.ana, "x" * 2000
+        ana.log_in("/strict/")
+        field = ana.find("#text")
+        ana.run("arguments[0].value = arguments[1]", field, text)
+        field.send_keys(Keys.ENTER)
+        ana.expect_text("#notice.problem").to_contain("proxy")
+        ana.expect(lambda: field.get_property("value")).to_equal(text)
+        field.clear()
+        ana.send_posts("Mais curta")
+        ana.wait_for_posts(["Mais curta"])
 
     def test_boards_on_one_host_share_no_browser_state(self):
         """The two boards are served under different paths, and the user has the same name on both."""
@@ -378,19 +395,6 @@ class TwoBoardsTests(SynchronousTestCase):
         ana.open("/forgetful/")  # this proxy hides the address that the browser uses
         ana.find("#login-name").send_keys("bia", Keys.ENTER)
         ana.wait_until(lambda: "Host" in ana.find("#login-problem").text, "what the proxy must pass on")
-
-    def test_post_that_is_too_large_for_the_proxy_is_given_back_and_does_not_block_the_next(self):
-        ana, text = self.ana, "x" * 2000
-        until(lambda: self.is_reachable("/strict/icon.svg"), "nginx answers")
-        ana.log_in("/strict/")
-        field = ana.find("#text")
-        ana.run("arguments[0].value = arguments[1]", field, text)
-        field.send_keys(Keys.ENTER)
-        ana.expect_text("#notice.problem").to_contain("proxy")
-        ana.expect(lambda: field.get_property("value")).to_equal(text)
-        field.clear()
-        ana.send_posts("Mais curta")
-        ana.wait_for_posts(["Mais curta"])
 
     def is_reachable(self, path):
         self.ana.open(path)

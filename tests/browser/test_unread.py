@@ -99,30 +99,19 @@ class UnreadTests(BrowserCase):
         ana.find(".unfold").click()
         ana.run("list.querySelector('mark').scrollIntoView()")
         self.wait_for_unread("#geral", 0)
+        self.check_mention_in_a_wide_table_is_read_only_when_its_column_was_seen()
 
-    def test_mention_in_a_wide_table_is_read_only_when_its_column_was_seen(self):
+    def check_mention_in_a_wide_table_is_read_only_when_its_column_was_seen(self):
         ana, cells = self.ana, [f"column{number}" for number in range(40)]
         rows = ([*cells, "who"], ["---"] * 41, [*cells, "@ana"])
-        self.page.write("channel", **self.bia, channel="prova")
-        self.publish("prova", ["1\n" + "\n".join(f"| {' | '.join(row)} |" for row in rows)])
-        self.wait_for_unread("#prova", 1)
-        self.go("#prova")
+        self.page.write("channel", **self.bia, channel="tabela")
+        self.publish("tabela", ["1\n" + "\n".join(f"| {' | '.join(row)} |" for row in rows)])
+        self.wait_for_unread("#tabela", 1)
+        self.go("#tabela")
         ana.find(".table mark")
-        ana.expect(lambda: self.unread("#prova")).to_remain(1)
+        ana.expect(lambda: self.unread("#tabela")).to_remain(1)
         ana.run("list.querySelector('.table').scrollLeft = 1e6")
-        self.wait_for_unread("#prova", 0)
-
-    def test_skipped_posts_can_be_marked_as_unread_again(self):
-        ana = self.ana
-        self.page.write("channel", **self.bia, channel="prova")
-        self.publish("prova", ["1 @ana", *range(2, 61)])
-        self.wait_for_unread("#prova", 60)
-        self.go("#prova/50")
-        self.wait_for_view("n50")
-        ana.find("#text").send_keys(Keys.ESCAPE)
-        self.wait_for_unread("#prova", 1)
-        ana.press_action(ana.find("[data-key='post 58']"), "markUnread")
-        ana.expect(lambda: self.unread("#prova") > 3).to_equal(True)
+        self.wait_for_unread("#tabela", 0)
 
     def test_each_reply_chain_has_its_own_draft(self):
         ana = self.ana
@@ -160,6 +149,29 @@ class UnreadTests(BrowserCase):
             self.resize(*size)
             self.ana.expect(lambda: self.ana.run(IN_VIEW)[0]).to_remain(top)
             self.assertGreater(self.unread("#avisos"), 0)
+        self.check_list_follows_behind_a_growing_draft()
+
+    def check_list_follows_behind_a_growing_draft(self):
+        self.go("#geral")
+        self.ana.expect_text("#title").to_equal("#geral")
+        self.ana.wait_until_idle()
+        self.publish("geral", range(40))
+        self.wait_for_view("n39")
+        for text in ("uma frase comum. " * 8, "a"):
+            self.ana.find("#text").send_keys(text)
+            self.wait_for_frame()
+        self.publish("geral", [373])
+        self.wait_for_view("n373")
+        self.ana.run("""
+            const text = document.getElementById('text');
+            const type = (value) => Object.assign(text, { value }).dispatchEvent(new Event('input'));
+            type('');
+            new MutationObserver(() => type('linha\\n'.repeat(6))).observe(list, { childList: true });
+        """)
+        self.wait_for_frame()
+        for number in (374, 375):
+            self.publish("geral", [number])
+            self.wait_for_view(f"n{number}")
 
     def search(self, text):
         self.ana.find("#search-open").click()
@@ -202,27 +214,6 @@ class UnreadTests(BrowserCase):
         self.ana.expect(lambda: self.ana.run("return location.hash")).to_equal("#prova/20")
         self.ana.send_posts("obrigada")
         self.ana.wait_until(lambda: self.ana.run("return location.hash") == "#prova", "the channel's address")
-
-    def test_list_follows_behind_a_growing_draft(self):
-        self.resize(390, 780)
-        self.wait_for_unread("#avisos", 5)
-        self.publish("geral", range(40))
-        self.wait_for_view("n39")
-        for text in ("uma frase comum. " * 8, "a"):
-            self.ana.find("#text").send_keys(text)
-            self.wait_for_frame()
-        self.publish("geral", [373])
-        self.wait_for_view("n373")
-        self.ana.run("""
-            const text = document.getElementById('text');
-            const type = (value) => Object.assign(text, { value }).dispatchEvent(new Event('input'));
-            type('');
-            new MutationObserver(() => type('linha\\n'.repeat(6))).observe(list, { childList: true });
-        """)
-        self.wait_for_frame()
-        for number in (374, 375):
-            self.publish("geral", [number])
-            self.wait_for_view(f"n{number}")
 
 
 class SeenByTests(BrowserCase):

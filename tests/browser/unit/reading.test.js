@@ -123,6 +123,21 @@ test('skipping to the end leaves only an unseen mention, unless the user had mar
   assert.deepEqual(counts(), [0, 0]);
 });
 
+test('posts that were skipped behind an unseen mention can be marked as unread again', async (t) => {
+  const { store, open, counts } = setUp(t, 60, [1]);
+  const conversation = await open(50);
+  await conversation.toNewest();
+  await conversation.toNewest();
+  assert.deepEqual(counts(), [1, 1]);
+  const redrawn = [];
+  store.onChange(({ event, name }) => event === 'unread' && redrawn.push(name));
+  store.unread.markUnread('#Área 1', 58, conversation.posts.items);
+  t.after(() => conversation.reading.release()); // the mark's hold would outlast the test
+  assert.deepEqual([58, 59, 60].filter((seq) => !store.unread.has(post(seq))), []);
+  assert.ok(counts()[0] > 3);
+  assert.ok(redrawn.includes('#Área 1'));
+});
+
 test('scrolling past a mention reads it without a position of its own', async (t) => {
   const { store, open, counts } = setUp(t, 30, [15]);
   const conversation = await open();
