@@ -7,7 +7,7 @@ from tests.cli.admin.importer.case import ImportCase
 from tests.cli.answers import answer_with
 from tests.core.server.set_up_case import SetUpBoardTestCase
 
-SHEET = "Formandos\nuser;Nome;Turma\nvera;Vera Dias;Saiu\nzeca;Zeca Reis;Saiu\n\nrui;Rui Alves;8º ano\n"
+SHEET = "Formandos\nuser;Nome;Turma\nvera;Vera Dias;Fora\nzeca;Zeca Reis;Fora\n\nrui;Rui Alves;8º ano\n"
 
 
 class DepartureTests(ImportCase, SetUpBoardTestCase):
@@ -127,7 +127,7 @@ class DepartureTests(ImportCase, SetUpBoardTestCase):
         self.assertCountEqual(self.spared(), ["rui", "rui-bot"])
 
     def test_preview_has_every_line_of_the_file(self):
-        text = SHEET + ";Alunos Retidos\nrui;Rui Alves;\x1b[2J\nbia;Bia Lima;Saiu\n"
+        text = SHEET + ";Alunos Retidos\nrui;Rui Alves;\x1b[2J\nbia;Bia Lima;Fora\n"
         self.run_with("erase --dry-run --skip-lines 7,9", text=text)
         (plan,) = self.shown("plan")
         lines = {each["user"]: [line["line"] for line in each["lines"]] for each in plan["people"]}
