@@ -15,6 +15,7 @@ from bulletin.cli.moderation import DELETE_RECENT
 from bulletin.cli.parser import YES, Argument, Command, command, run_subcommand, subcommand
 from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
+from bulletin.cli.signs_of_use import name_with_title
 from bulletin.cli.spaces import trash
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, REMOVED, THREADED
@@ -48,6 +49,9 @@ async def channels(client: CommandRunner, *, local: bool) -> None:
         details: dict[str, object] = {"members": groups[channel]} if channel in groups else {}
         if place := spaces.channels.get(channel):
             details |= {"space": place.space, "title": place.title}
+        elif title := spaces.titles.get(channel):
+            details["title"] = title
+            line = name_with_title(client.show, channel, title) if is_terminal else line
         client.show.result([line], channel=channel, **details)
 
 

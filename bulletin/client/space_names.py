@@ -109,6 +109,8 @@ class SpaceNames:
 
     channels: dict[str, SpaceChannel] = attrs.Factory(dict)
     readable: list[str] = attrs.Factory(list)
+    titles: dict[str, str] = attrs.Factory(dict)
+    """The titles of the readable channels that were renamed."""
     managed: set[str] = attrs.Factory(set)
     """The channels that are named like a typed path, and that an administrator may change but not read."""
     unavailable: set[str] = attrs.Factory(set)
@@ -208,6 +210,7 @@ async def fetch_space_names(board: TrashOperations, *paths: str, local: bool = F
         after = names.readable[-1] if names.readable else None
         page = await board.ask(ListChannels(level, after, mine=True))
         names.readable += page.names
+        names.titles |= page.titles
         for channel, space in page.spaces.items():
             label = page.space_titles.get(space, space)
             names.channels[channel] = SpaceChannel(space, label, page.titles.get(channel, channel))

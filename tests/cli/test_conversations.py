@@ -135,6 +135,16 @@ class PeopleTests(ConversationTestCase):
         self.run_as("ana", "channels", console=terminal.console)
         self.assertEqual(terminal.lines, ["geral"])
 
+    def test_renamed_channel_is_listed_with_its_title_except_in_a_pipe(self):
+        self.run_as("bia", "create lab")
+        self.run_as("bia", "channel lab title Optics")
+        self.assertEqual(self.run_as("ana", "channels"), ["geral", "lab"])
+        self.assertEqual(self.values("title", "ana", "channels"), [None, "Optics"])
+        terminal = CapturedConsole()
+        terminal.out.isatty = lambda: True
+        self.run_as("ana", "channels", console=terminal.console)
+        self.assertRegex(terminal.lines[1], "lab.*Optics")
+
     def test_same_people_get_the_same_group_however_they_are_written(self):
         self.run_as("caio", "name Caio Souza")
         (channel,) = self.run_as("ana", "group bia caio")

@@ -34,3 +34,14 @@ class SessionTests(SessionTestCase):
         shown = str([self.lines, self.errors])
         self.assertIn("nowhere", shown)
         self.assertNotIn("/create", shown)
+
+    def test_list_of_channels_has_a_renamed_channels_title(self):
+        self.board = self.sockets.board = CoreBoard()
+        self.begin()
+        self.type("/password")
+        self.answer("a password", "a password")
+        self.type("/create lab")
+        self.type("/title Optics")
+        self.lines.clear()
+        self.type("/channels")
+        self.assertRegex(str(self.lines), "lab.*Optics")

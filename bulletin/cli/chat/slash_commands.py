@@ -58,7 +58,7 @@ from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
-from bulletin.core.formatting.names import delimited
+from bulletin.core.formatting.names import delimited, quoted
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.basics import Publish, Send
 from bulletin.core.operations.texts import to_single_line
@@ -155,6 +155,9 @@ async def channels(session: Session) -> None:
     for name in (await session.people.load_settings()).get("privados") or ():
         kind = session.show.group_label(name) or private
         notes[name] = f"{kind}, {notes[name]}" if name in notes else kind
+    for name, title in session.show.spaces.titles.items():
+        if name not in session.show.spaces.channels:  # A path has the title already.
+            notes[name] = f"{quoted(title)}, {notes[name]}" if name in notes else quoted(title)
     _print_names(session, readable, notes)
     if not readable and session.show.settings.get(GUEST):
         session.show.notice(N_("You are in no channel yet. Ask a channel's owner to add you."))
