@@ -18,6 +18,8 @@ their fields. Its modules are internal:
 ::
 
     api, runner               `Board`; `connect` and `run`
+    plain_fields              reads a request from a form or a dictionary, also for the web role
+    operation_descriptions    the summaries and field types that help and the HTTP API show
     program, loop_reactor     a connection inside another program's event loop
     bots, cursor_file         the methods of `Board` for bots; where a bot resumes
     activity                  tells a bot's stream when there may be new posts

@@ -1,9 +1,9 @@
 """The reference of the protocol's operations."""
 
+from bulletin.client.operation_descriptions import public_operations, summary_of
 from bulletin.core.operations.english import FIELDS, SETTINGS, VALUES
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.core.wire.fields import fields_of
-from bulletin.roles.web.openapi import public_operations, summary_of
 
 TEMPLATE = """\
 # Operations

@@ -2,24 +2,24 @@
 
 import re
 from collections.abc import Callable, Container, Sequence
-from functools import cache, partial
-from typing import Any, Final, get_args, get_origin
+from functools import partial
+from typing import Any, Final
 from urllib.parse import parse_qsl
 
 import attrs
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.client.plain_fields import COMMON_FIELDS, SECRET_FIELDS, convert_form, read_operation
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, MESSAGE_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
-from bulletin.core.operations import files, replies, request_codec
+from bulletin.core.operations import replies
 from bulletin.core.operations.basics import Login, PasswordLogin
 from bulletin.core.operations.english import with_wire_names
 from bulletin.core.operations.files import Upload
 from bulletin.core.operations.logins import LoginExtended
 from bulletin.core.operations.sso import SsoLogin, SsoResult
-from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
-from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
+from bulletin.core.operations.table import OPERATIONS_BY_NAME, Write
 from bulletin.roles.web.charsets import mend_post, request_encoding
 from bulletin.roles.web.cookies import (
     bearer_token,
@@ -31,7 +31,6 @@ from bulletin.roles.web.cookies import (
 )
 from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.roles.web.json_schemas import wire_type
 from bulletin.runtime.text_input import HTTP_POSTS, NARROW, has_invalid_bytes, normalize_text
 
 _FORM_START: Final = re.compile(r"[\w.-]+=")
@@ -43,31 +42,8 @@ _EXAMINED_BYTES: Final = MESSAGE_BYTES_MAX
 _POST_FIELDS: Final = frozenset({"message", "text", "question"})
 """The attributes that make an operation's text long enough for any code page. None of them comes with a password."""
 
-_WHOLE_NUMBER: Final = re.compile(r"(-?\d{1,16})(?:\.0+)?")
-
 _DEVICE_KEY: Final = re.compile("[0-9a-f]{1,64}")
 """A damaged cookie must not make the login invalid."""
-
-SECRET_FIELDS: Final = frozenset({"ficha", "token"})
-"""These fields are ignored in a query string, because URLs end up in logs and browser histories."""
-
-_COMMON_FIELDS: Final = frozenset({"user", "consistency", "leitura", "careful", "conferir"})
-"""Clients add these to every request, so they are not reported where an operation has no use for them."""
-
-
-class _WatchedFields(dict[str, Any]):
-    """A request's fields, which record the names that its reader looks up."""
-
-    def __init__(self, fields: dict[str, Any], read: set[str]) -> None:
-        super().__init__(fields)
-        self.read: Final = read
-
-    def __or__(self, other: Any, /) -> Any:
-        return _WatchedFields({**self, **other}, self.read)
-
-    def get(self, name: str, default: Any = None, /) -> Any:
-        self.read.add(name)
-        return super().get(name, default)
 
 
 def _decode_all(parts: Sequence[bytes], content_type: str, code_pages: Sequence[str]) -> list[str]:
@@ -107,38 +83,9 @@ def query_fields(request: StreamingRequest) -> list[tuple[str, str]]:
     return parse_form(request.uri.partition(b"?")[2].decode())
 
 
-@cache
-def _field_types(operation: Operation) -> dict[str, Any]:
-    """Return the type of each of an operation's fields, by all its names."""
-    return {
-        name: wire_type(operation.request, attribute, field)
-        for attribute, field in operation.fields
-        for name in field.names
-    }
-
-
-def _convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
-    """Convert the texts of a form to the integers and lists that the operation expects.
-
-    A form repeats a list's field for each item. Empty items are omitted, unless the list has a fixed length.
-    """
-    types = _field_types(OPERATIONS_BY_NAME[name])
-    fields: dict[str, Any] = {}
-    for field, text in pairs:
-        kind = types.get(field)
-        items = get_args(kind) if get_origin(kind) is tuple else ()
-        is_number = kind in (int, float) or int in items
-        value = int(number[1]) if is_number and (number := _WHOLE_NUMBER.fullmatch(text)) else text
-        if items:
-            fields.setdefault(field, []).extend([value] if text or ... not in items else [])
-        else:
-            fields[field] = value
-    return fields
-
-
 def fields_in_query(request: StreamingRequest, name: str) -> dict[str, Any]:
     """Return an operation's fields from the query string, except for tokens."""
-    return _convert_form(name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS])
+    return convert_form(name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS])
 
 
 def _has_binary_body(request: StreamingRequest) -> bool:
@@ -164,7 +111,7 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     (body,) = _decode_all([request.content.read()], request.content_type, code_pages)
     text = normalize_text(body).strip()
     if _FORM_START.match(text):
-        return _convert_form(name, parse_form(text, request.content_type, code_pages))
+        return convert_form(name, parse_form(text, request.content_type, code_pages))
     fields = unpack_json(
         text.encode() or b"{}", bytes_max=REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
     )
@@ -173,50 +120,12 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     return fields
 
 
-def _decode(name: str, fields: _WatchedFields) -> request_codec.DecodedRequest:
-    incoming = request_codec.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
-    match incoming.request:
-        case Refusal(field="user", reason=Reason.MISSING) if fields["token"] and not incoming.token:
-            return attrs.evolve(incoming, request=Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN))
-        case files.Download() as download:  # JSON has no bytes
-            return attrs.evolve(incoming, request=attrs.evolve(download, binary=False))
-    return incoming
-
-
-def _ignored(name: str, fields: _WatchedFields, incoming: request_codec.DecodedRequest) -> set[str]:
-    """Return the fields that had no effect. They can't be refused, because old clients send some."""
-    sent = {each for each, raw in fields.items() if raw not in (None, "") and each.isprintable()}
-    ignored = sent - fields.read - _COMMON_FIELDS
-    if not isinstance(fields.get("user"), str | None):
-        ignored.add("user")
-    for _, field in OPERATIONS_BY_NAME[name].fields:
-        if field.understands:
-            used = fields.read.intersection(field.names, sent)
-            ignored.update(each for each in used if not field.understands(fields[each]))
-    metadata: dict[str, object] = {"clock": incoming.clock, **dict.fromkeys(SECRET_FIELDS, incoming.token)}
-    metadata |= dict.fromkeys(("timestamp", "time"), incoming.timestamp)
-    return ignored | {each for each in sent & metadata.keys() if metadata[each] is None}
-
-
-def read_operation(
-    name: str, fields: dict[str, Any], bearer: str | None = None
-) -> tuple[request_codec.DecodedRequest, set[str]]:
-    """Read an operation from fields with wire names. Also return the names of those that have no effect."""
-    # With a token, the request need not name its user.
-    watched = _WatchedFields(fields | {"token": fields.get("token") or bearer}, set())
-    incoming = _decode(name, watched)
-    if isinstance(incoming.request, Refusal):
-        return incoming, set()
-    # Report only fields that the client sent. The token may have come from the header.
-    return incoming, _ignored(name, watched, incoming) & fields.keys()
-
-
 def unused_parameters(request: StreamingRequest, used: Container[str]) -> set[str]:
     """Return the query parameters that are not in ``used``. A POST with a body, for example, uses none."""
     # Not `query_fields`, which refuses a value in an unknown encoding. Only the names matter here.
     query = request.uri.partition(b"?")[2].decode("latin-1")
     sent = {name for name, _ in parse_qsl(query) if name.isprintable()}
-    return {name for name in sent - _COMMON_FIELDS if name not in used}
+    return {name for name in sent - COMMON_FIELDS if name not in used}
 
 
 async def call_operation(

@@ -4,7 +4,8 @@ import json
 from typing import Final
 
 from bulletin.client.connection import BoardConnection
-from bulletin.roles.web.api import SECRET_FIELDS, call_operation, request_fields
+from bulletin.client.plain_fields import SECRET_FIELDS
+from bulletin.roles.web.api import call_operation, request_fields
 from bulletin.roles.web.errors import OTHER_BOARD, HttpResponse, error_response, header
 from bulletin.roles.web.feed import ChangeFeed, board_of
 from bulletin.roles.web.http_channel import StreamingRequest

@@ -1,16 +1,12 @@
 """Derives JSON schemas and their descriptions from the declarations of the wire's classes."""
 
-import re
 from enum import Enum
-from functools import reduce
-from operator import or_
-from types import GenericAlias, NoneType, UnionType
-from typing import Annotated, Any, Final, Union, get_args, get_origin
+from types import NoneType, UnionType
+from typing import Any, Final, Union, get_args, get_origin
 
-import attrs
-
+from bulletin.client.operation_descriptions import documentation, wire_type
 from bulletin.core.board.commands import Value
-from bulletin.core.board.model import File, Poll, Post
+from bulletin.core.board.model import File, Poll
 from bulletin.core.board.reading.search import TypedFilter
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.text.validation import CONTROL, Text
@@ -35,28 +31,10 @@ _SEPARATE_FIELDS: Final[dict[type, Schema]] = {
 }  # fmt: skip
 """The classes of the board's model, which have no wire annotations."""
 
-_PARAMETER: Final = re.compile(r":param (\w+): (.*?)(?=:param |\Z)")
-_CODE_REFERENCE: Final = re.compile(
-    r" \((see )?:\w+:`[^`]*`\)| :class:`[^`]*` describes the fields\.|:\w+:(?=`)"
-)
-
 
 def wire_fields(cls: type) -> Schema:
     """Return the fields of a class that a request or a reply contains."""
     return _SEPARATE_FIELDS.get(cls) or fields_of(cls)
-
-
-def wire_type(cls: type, attribute: str, field: Field) -> Any:
-    """Return the type of the value that is sent for an attribute of ``cls``."""
-    declared = attrs.fields_dict(cls).get(attribute)
-    if declared is None or field.name == "ouvintes":  # that list is sent as lines of text
-        return int if field.number else bool if field.default is False else str
-    kind = get_args(declared.type)[0] if get_origin(declared.type) is Annotated else declared.type
-    if get_origin(kind) in (Union, UnionType) and not field.always and kind != Value:  # None is omitted
-        kind = reduce(or_, (each for each in get_args(kind) if each is not NoneType))
-    if get_origin(kind) is tuple and get_origin(item := get_args(kind)[0]) is tuple:
-        return GenericAlias(dict, get_args(item))  # pairs are sent as a map
-    return kind
 
 
 def object_schema(properties: Json, *required: str) -> Json:
@@ -74,19 +52,6 @@ def text_constraints(field: Field) -> Json:
     if isinstance(field.check, Text) and field.check.forbidden is CONTROL:
         return {"maxLength": field.check.bytes_max, "pattern": r"^[^\x00-\x1f\x7f-\x9f]*$"}
     return {}
-
-
-def documentation(cls: type, fields: Schema) -> tuple[str, dict[str, str]]:
-    """Return a class's first paragraph and its attributes' descriptions, in Markdown with English names."""
-    names = {attribute: field.english for attribute, field in fields}
-
-    def convert(text: str) -> str:
-        text = _CODE_REFERENCE.sub("", " ".join(text.split())).replace("None", "omitted")
-        return re.sub(r"``(.*?)``", lambda match: f"`{names.get(match[1], match[1])}`", text)
-
-    sources = (Post, cls) if cls is Published else reversed(cls.__mro__)
-    pairs = (pair for source in sources for pair in _PARAMETER.findall(convert(source.__doc__ or "")))
-    return convert((cls.__doc__ or "").partition("\n\n")[0]), {name: text.strip() for name, text in pairs}
 
 
 class Schemas:

@@ -1,15 +1,13 @@
 """Serves ``/api/openapi.json``, which is generated from the table of operations."""
 
-import re
 from functools import cache
 from typing import Final
 
+from bulletin.client.operation_descriptions import public_operations, summary_of
 from bulletin.core.board.text.validation import operation_id
 from bulletin.core.codec import pack_json
-from bulletin.core.operations import erasure, imports
 from bulletin.core.operations.bots import ListUpdates
-from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
-from bulletin.core.operations.webhooks import PublishByWebhook
+from bulletin.core.operations.table import Operation, Write
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.fields import Field
 from bulletin.roles.web.compression import compressed
@@ -20,7 +18,6 @@ from bulletin.roles.web.json_schemas import (
     Json,
     Schemas,
     choice_of,
-    documentation,
     object_schema,
     text_constraints,
 )
@@ -49,24 +46,6 @@ _ERROR: Final = object_schema(
     },
     *("error", "message", "definite"),
 )
-
-
-def public_operations() -> list[Operation]:
-    """Return the HTTP API's operations. Imports and erasure are internal; webhooks post at their own path."""
-    return [
-        operation
-        for operation in sorted(set(OPERATIONS_BY_NAME.values()), key=lambda each: each.names[1])
-        if operation.request.__module__ not in (imports.__name__, erasure.__name__)
-        and operation.request is not PublishByWebhook
-    ]
-
-
-def summary_of(operation: Operation) -> str:
-    """Return what an operation does, in the imperative."""
-    text = operation.summary or documentation(operation.request, operation.fields)[0]
-    text = re.sub("^A request for ", "get ", text.removeprefix("A request to "))
-    text = re.sub(", or (to|for) ", ", or ", text)
-    return text[:1].upper() + text[1:]
 
 
 def _json(schema: Json) -> Json:

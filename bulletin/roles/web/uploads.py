@@ -15,6 +15,7 @@ from urllib.parse import unquote_to_bytes
 from bulletin.client.attachments import async_reader, attachment_line, cancel_uploads, upload
 from bulletin.client.connection import BoardConnection, Refused
 from bulletin.client.outgoing_files import decode_file_name
+from bulletin.client.plain_fields import read_operation
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
@@ -34,7 +35,7 @@ from bulletin.core.operations.english import with_wire_names
 from bulletin.core.operations.replies import TOKEN_PREFIX
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import ReadLevel
-from bulletin.roles.web.api import fields_in_query, query_fields, read_operation, unused_parameters
+from bulletin.roles.web.api import fields_in_query, query_fields, unused_parameters
 from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.downloads import user_and_token
 from bulletin.roles.web.errors import HttpResponse, header, json_body

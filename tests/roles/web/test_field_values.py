@@ -5,11 +5,12 @@ from urllib.parse import urlencode
 
 import attrs
 
+from bulletin.client.operation_descriptions import wire_type
 from bulletin.core.errors import Refusal
 from bulletin.core.operations import request_codec
 from bulletin.core.operations.replies import Posted
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
-from bulletin.roles.web.json_schemas import Schemas, wire_type
+from bulletin.roles.web.json_schemas import Schemas
 from tests.core.operations.sample_replies import RESULTS
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import FakeBoard
