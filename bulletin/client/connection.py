@@ -301,7 +301,6 @@ class BoardConnection:
     async def ask[R: Reply](
         self,
         request: Write[R] | Query[R],
-        _expected: type[R] | None = None,
         *,
         id: str | None = None,  # noqa: A002 - the protocol's field name
         token: str | None = None,

@@ -20,7 +20,7 @@ from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board.text.validation import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX, MIB, REQUEST_BYTES_MAX
-from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted
+from bulletin.core.operations.replies import TOKEN_PREFIX
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
 from bulletin.core.utf8 import decode_prefix
@@ -178,7 +178,7 @@ class Webhooks:
         waiting = self._checks.setdefault(check, [])
         waiting.append(answer)
         if len(waiting) == 1:
-            Deferred.fromCoroutine(self._link.ask(check, Noted)).addBoth(finish)
+            Deferred.fromCoroutine(self._link.ask(check)).addBoth(finish)
         await answer
 
     def _remember(self, id_: str) -> bool:
@@ -194,15 +194,15 @@ async def _publish(link: BoardConnection, post: PublishByWebhook, id_: str | Non
     """Publish a post. After a refusal, somebody removes its cause and redelivers, which must post once."""
     for attempt in (id_, f"{id_[:32]}-again") if id_ else ():
         try:
-            await link.ask(post, Posted, id=attempt, token=token)
+            await link.ask(post, id=attempt, token=token)
         except Refused as error:
             if error.refusal.code not in _REMEMBERED_CODES:
                 raise
         else:
             return
         # While the cause lasts, another attempt would only use up the next id.
-        await link.ask(CheckWebhook(ReadLevel.LINEARIZABLE, post.channel, token, may_post=True), Noted)
-    await link.ask(post, Posted, token=token)
+        await link.ask(CheckWebhook(ReadLevel.LINEARIZABLE, post.channel, token, may_post=True))
+    await link.ask(post, token=token)
 
 
 def _sender(request: StreamingRequest) -> _Sender:
