@@ -9,6 +9,7 @@ from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin
 
+from bulletin.client.operation_descriptions import wire_type
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import File
 from bulletin.core.board.setting_rules import Values
@@ -19,7 +20,7 @@ from bulletin.core.operations.replies import ChannelNames
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Write
 from bulletin.core.wire.fields import Field, ObjectList, Schema, to_fields
 from bulletin.core.wire.publications import Published
-from bulletin.roles.web.json_schemas import wire_fields, wire_type
+from bulletin.roles.web.json_schemas import wire_fields
 from tools import event_types, page_constants
 
 PATH = Path(__file__).parents[1] / "bulletin/roles/web/page/api/operations.d.ts"

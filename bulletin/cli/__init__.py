@@ -20,6 +20,7 @@
     members, profile                  lists of people and group conversations; names and notifications
     blocking, reports, quiet          ``block`` and ``unblock``; ``report`` and ``reports``; ``quiet``
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
+    api                               sends any operation, for scripts
     spaces/, signs_of_use             ``space`` and ``trash``; the doubtful rows of a bulk preview
     last_teacher                      warns before a class loses its last teacher
     lists/, archive                   read files of people; read a folder or a ZIP within limits

@@ -93,6 +93,7 @@ GROUPS: Final = {
     ),
     N_("Bots and webhooks"): (
         Entry("bot", "bots", N_("add, list or revoke your bots")),
+        Entry("api", "api", N_("send any operation, and print its reply as JSON")),
         Entry("webhook", "webhooks", N_("let another program post in a channel")),
         Entry("webhooks", "admin.webhooks", N_("list the webhooks of all channels, or revoke one")),
     ),

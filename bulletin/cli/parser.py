@@ -92,6 +92,7 @@ class Command:
         its first option, such as ``--latest-space``. That option then replaces the arguments and the name.
     :param ignores: options of other subcommands that this one accepts, because scripts pass them to all alike.
     :param splits_words: whether a word with spaces counts as several, as in the chat.
+    :param explain: returns the help about its first argument, as for ``api OPERATION --help``.
     :param too_many_arguments: a custom error message for too many arguments.
     """
 
@@ -113,6 +114,7 @@ class Command:
     children: tuple[Command, ...] = ()
     ignores: tuple[Option, ...] = ()
     splits_words: bool = False
+    explain: Callable[[str], Sequence[str]] | None = None
     too_many_arguments: str | None = None
 
     @property
@@ -477,6 +479,8 @@ class CommandParser(ProgramOptions):
         command, language, say = self.command, self.language, self.language.translate
         if command is None:
             return self.help()
+        if command.explain and arguments:
+            return "\n".join(command.explain(arguments[0]))
         # "user erase --help" lacks the name, but asks about the same as "user ana erase --help".
         wanted = [word.lower() for word in arguments[: len(command.arguments) + 1][-1:]]
         options = [word.partition("=")[0] for word in self.words if word.startswith("--")]

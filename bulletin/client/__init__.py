@@ -18,6 +18,7 @@ their fields. Its modules are internal:
 ::
 
     api, runner               `Board`; `connect` and `run`
+    calls                     the plain fields and replies of `Board.api`
     plain_fields              reads a request from a form or a dictionary, also for the web role
     operation_descriptions    the summaries and field types that help and the HTTP API show
     program, loop_reactor     a connection inside another program's event loop

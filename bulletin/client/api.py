@@ -1,4 +1,6 @@
-"""The public `Board` class, with a coroutine for each operation of the protocol.
+"""The public `Board` class, with a coroutine for each task of bots and operators.
+
+`Board.api` reaches every operation of the protocol, so a new operation needs no method of its own.
 
 Requests are retried until they are answered or time out, and a retried write takes effect only once. If a
 name differs from an existing one only in case, accents or whitespace, the existing spelling is used.
@@ -38,6 +40,7 @@ from bulletin.client.attachments import (
     with_attachment_lines,
 )
 from bulletin.client.bots import BotOperations
+from bulletin.client.calls import read_call
 from bulletin.client.channel_paths import ChannelPaths
 from bulletin.client.connection import (
     SESSION_BYTES,
@@ -135,7 +138,7 @@ class NewWebhook:
 
 
 class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
-    """A client that acts as one user of a board, with a coroutine for each operation.
+    """A client that acts as one user of a board. `api` reaches the operations that have no method.
 
     :param link: the open connection to the board.
     :param user: the user's name, or empty to read anonymously.
@@ -820,6 +823,21 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
     # Requests
 
+    async def api(self, operation: str, /, **fields: Any) -> dict[str, Any]:
+        """Send any operation, and return its reply: ``await board.api("pins", channel="geral")``.
+
+        The operations, their fields and their replies are those of the HTTP API. The field ``user`` defaults
+        to this client's user, and ``id`` makes a write idempotent. A login that is made this way only
+        returns its token.
+
+        :raises ValueError: the operation or a field is unknown, or a field would have no effect.
+        """
+        call = read_call(
+            operation, fields, user=self.user, token=self.link.caller.token, careful=self._careful
+        )
+        # The fields may name another user or key, whose refusal says nothing about this client's token.
+        return call.reply_fields(await self._ask(call.request, call.header.id, self.learn))
+
     async def ask[R: Reply](
         self,
         request: Write[R] | Query[R],
@@ -831,18 +849,24 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
 
         :param expected: not needed, since a request knows the class of its result.
         """
+        return await self._ask(request, id, self._recover_from)
+
+    async def _ask[R: Reply](
+        self, request: Write[R] | Query[R], chosen_id: str | None, recover: Callable[[Refused], bool]
+    ) -> R:
+        """Send a request, and repeat it while ``recover`` removes the cause of a refusal."""
         if self._paths:
             request = await self._paths.resolve_in(request)
         while True:
             corrected = self._correct_names(request)
             if isinstance(corrected, Write):
-                self.last_id = id or self.link.caller.next_id()
+                self.last_id = chosen_id or self.link.caller.next_id()
             id_ = self.last_id if isinstance(corrected, Write) else None
             try:
                 return await retry_in_handler(self.link, partial(self._ask_once, corrected, id_))
             except Refused as refused:
                 refused.name = refused.refusal.member or _refused_name(corrected, refused.refusal.field)
-                if not self._recover_from(refused):
+                if not recover(refused):
                     if refused.name and (
                         refused.refusal.member or refused.refusal.code in _UNKNOWN_NAME_CODES
                     ):

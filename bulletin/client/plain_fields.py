@@ -7,12 +7,14 @@ from typing import Any, Final, get_args, get_origin
 import attrs
 
 from bulletin.client.operation_descriptions import wire_type
+from bulletin.core.board.settings import RULES
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.operations import files, request_codec
+from bulletin.core.operations.english import wire_value
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 
-_WHOLE_NUMBER: Final = re.compile(r"(-?\d{1,16})(?:\.0+)?")
+_NUMBER: Final = re.compile(r"(-?\d{1,16})(?:\.0+|(\.\d+))?")
 
 SECRET_FIELDS: Final = frozenset({"ficha", "token"})
 """These fields are ignored in a query string, because URLs end up in logs and browser histories."""
@@ -47,7 +49,7 @@ def _field_types(operation: Operation) -> dict[str, Any]:
 
 
 def convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
-    """Convert the texts of a form to the integers and lists that the operation expects.
+    """Convert the texts of a form to the numbers and lists that the operation expects.
 
     A form repeats a list's field for each item. Empty items are omitted, unless the list has a fixed length.
     """
@@ -56,13 +58,24 @@ def convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
     for field, text in pairs:
         kind = types.get(field)
         items = get_args(kind) if get_origin(kind) is tuple else ()
-        is_number = kind in (int, float) or int in items
-        value = int(number[1]) if is_number and (number := _WHOLE_NUMBER.fullmatch(text)) else text
+        value = _to_number(text) if kind in (int, float) or int in items else text
         if items:
             fields.setdefault(field, []).extend([value] if text or ... not in items else [])
         else:
             fields[field] = value
+    # A value has the type of its setting: 30 is a number of days, but a topic's text.
+    if rule := RULES.get(wire_value("ajuste", fields.get("ajuste") or fields.get("setting"))):
+        for field in fields.keys() & {"valor", "value"}:
+            if not rule.values.accepts(fields[field]) and rule.values.accepts(_to_number(fields[field])):
+                fields[field] = _to_number(fields[field])
     return fields
+
+
+def _to_number(text: str) -> int | float | str:
+    """Return the number that a text spells, or else the text, which its field will refuse."""
+    if not (number := _NUMBER.fullmatch(text)):
+        return text
+    return float(text) if number[2] else int(number[1])
 
 
 def _decode(name: str, fields: _WatchedFields) -> request_codec.DecodedRequest:

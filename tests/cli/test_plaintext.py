@@ -37,6 +37,8 @@ class CommandTests(CoreCommandTestCase):
             ("login", "ana", "--password"),
             ("login", "ana", "--new-password"),
             ("login", "ana", "--invite", "a code"),
+            ("api", "login", "user=ana", f"password={PASSWORD}"),
+            ("api", "reset_password", "user=ana", "key=k", f"senha={PASSWORD}"),
         ):
             self.run_command(*words, brokers=REMOTE, status=1)
             self.assertIn("--board-key", self.screen.stderr_lines[-2])

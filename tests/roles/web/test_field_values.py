@@ -3,18 +3,12 @@
 from typing import get_args, get_origin
 from urllib.parse import urlencode
 
-import attrs
-
 from bulletin.client.operation_descriptions import wire_type
-from bulletin.core.errors import Refusal
-from bulletin.core.operations import request_codec
-from bulletin.core.operations.replies import Posted
 from bulletin.core.operations.table import OPERATIONS_BY_NAME
 from bulletin.roles.web.json_schemas import Schemas
-from tests.core.operations.sample_replies import RESULTS
 from tests.support.core_backed_board import CoreBoard
-from tests.support.fake_board import FakeBoard
 from tests.support.fake_browser import WebTestCase
+from tests.support.operation_cases import FURTHER_FIELDS, AgreeableBoard, valid_fields
 
 SPELLINGS = {
     True: ("true", "True", "TRUE", "1", "yes", "Y", "on", "Sim", 1, 1.0),
@@ -23,43 +17,8 @@ SPELLINGS = {
 NO_FLAGS = ("maybe", "None", 2, 0.5, [], [True], {})
 WRONG_VALUES = (True, 7, 1.5, "seven", [[7]], {"seven": 7})
 
-SAMPLES = ("geral", 1, ["a", "b"], [1], [], "0" * 32, "bib_" + "k" * 32, "👍", "a@example.org", "invite")
-"""A required field gets the first of these that it accepts."""
-
 LISTS = {(str, ...): ["a", "b"], (int, ...): [1, 2], (str, str, str): ["a", "", "b"]}
 """An example of each type of list that a form can express."""
-
-FURTHER_FIELDS = {
-    "history": {"channel": "geral"},
-    "edit": {"channel": "geral"},
-    "delete": {"channel": "geral"},
-    "react": {"channel": "geral"},
-    "mark_read": {"positions": "- 0 1 geral"},
-    "save": {"channel": "geral"},
-    "remind": {"channel": "geral"},
-    "schedule": {"channel": "geral", "time_zone": "UTC"},
-    "login": {"password": "a password"},
-    "set": {"setting": "title", "channel": "geral", "value": "Geral"},
-    "preview_contact": {"contact": "teachers"},
-    "setup": {"policy": "open"},
-    "upload": {"data": "eA=="},
-}
-
-
-class AgreeableBoard(FakeBoard):
-    """Answers every request with an example of its result."""
-
-    def apply(self, request, id_):
-        result = RESULTS[request_codec.operation_of(request).names[1]]
-        return attrs.evolve(result, id=id_) if isinstance(result, Posted) else result
-
-
-def accepts(field, value):
-    try:
-        field.check(value, field.name)
-    except Refusal:
-        return False
-    return True
 
 
 def every_field():
@@ -68,17 +27,17 @@ def every_field():
     for operation in dict.fromkeys(OPERATIONS_BY_NAME.values()):
         if (name := operation.names[1]) == "hook":
             continue  # It has its own path and format.
-        valid = {
-            field.english: next((each for each in SAMPLES if accepts(field, each)), None)
-            for _, field in operation.fields
-            if field.required
-        } | FURTHER_FIELDS.get(name, {})
         for attribute, field in operation.fields:
             if (name, field.english) == ("schedule", "anonymous"):
                 continue  # It exists only to be refused.
             if (key := (field, name in FURTHER_FIELDS and name)) not in seen:
                 seen.add(key)
-                yield name, valid, field.english, wire_type(operation.request, attribute, field)
+                yield (
+                    name,
+                    valid_fields(operation),
+                    field.english,
+                    wire_type(operation.request, attribute, field),
+                )
 
 
 class EveryFieldTests(WebTestCase):
