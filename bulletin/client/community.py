@@ -116,11 +116,11 @@ class CommunityOperations(ABC):
 
     async def create_invitation(self, days: int | None = None) -> NewLink:
         """Create a link with which any number of people can join, by default for seven days."""
-        return await self._create_link(LinkKind.INVITE, "", days)
+        return await self._create_link(LinkKind.INVITE, days)
 
     async def create_teacher_invitation(self, days: int | None = None) -> NewLink:
         """Create an invitation that makes one person a teacher, by default within seven days."""
-        return await self._create_link(LinkKind.INVITE, "", days, for_teacher=True)
+        return await self._create_link(LinkKind.INVITE, days, for_teacher=True)
 
     async def create_guest_invitation(
         self, channels: Iterable[str] = (), *, until: float | None = None, days: int | None = None
@@ -131,7 +131,7 @@ class CommunityOperations(ABC):
         """
         names = (channels,) if isinstance(channels, str) else tuple(channels)
         return await self._create_link(
-            LinkKind.INVITE, "", days, for_guests=True, channels=names, guest_until=until or 0.0
+            LinkKind.INVITE, days, for_guests=True, channels=names, guest_until=until or 0.0
         )
 
     async def accept_invitation(self, key: str) -> None:
@@ -140,11 +140,15 @@ class CommunityOperations(ABC):
 
     async def create_reset_link(self, user: str, days: int | None = None) -> NewLink:
         """Create a link that sets a user's password once, by default within a day."""
-        return await self._create_link(LinkKind.RESET, user, days)
+        return await self._create_link(LinkKind.RESET, days, which=user)
 
-    async def _create_link(self, kind: LinkKind, which: str, days: int | None, **options: Any) -> NewLink:
+    async def create_setup_link(self) -> NewLink:
+        """Create a link for `set_up`. Only the operator may, on a server's machine."""
+        return await self._create_link(LinkKind.SETUP, days=None)
+
+    async def _create_link(self, kind: LinkKind, days: int | None, **options: Any) -> NewLink:
         page, key = (await self.settings(mine=True)).get(PAGE_URL) or "", new_link_key()
-        request = requests.CreateLink(self.user, kind, key, which, days, **options)
+        request = requests.CreateLink(self.user, kind, key, days=days, **options)
         created = await self.ask(request)
         return NewLink(created.id, key, link_url(page, kind, key), created.days_behind, created.guests)
 

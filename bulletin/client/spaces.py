@@ -190,7 +190,7 @@ class SpaceOperations(DirectoryOperations):
         self, space: str, days: int | None = None, *, replace: bool = False
     ) -> NewLink:
         """Create a link that joins a space, by default for seven days. ``replace`` revokes its other links."""
-        return await self._create_link(LinkKind.JOIN, "", days, space=space, replaces=replace)
+        return await self._create_link(LinkKind.JOIN, days, space=space, replaces=replace)
 
     async def join_space(self, key: str) -> replies.SpaceEntered:
         """Join a space with a link's key or URL."""

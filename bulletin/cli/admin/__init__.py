@@ -21,6 +21,7 @@ The commands::
 What they build on::
 
     command_runner, control_client    runs a command; reaches the servers' control sockets
+    control_connection, accounts      `Board` over those sockets; the lists of accounts
     default_board, waiting            finds the board without ``--data``; paces a command that polls
     cluster_view, health_check        collect the state of the servers, and of the other roles
     diagnosis/, busiest               what ``doctor`` says; the busiest accounts

@@ -5,7 +5,6 @@ from typing import Any
 
 from bulletin.cli.admin.audit_sentences import AUDIT_SENTENCES
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings
 from bulletin.cli.admin.users import DEVICE_NAME
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
@@ -26,7 +25,7 @@ from bulletin.runtime.escape import escape_controls
     ),
 )
 async def log(admin: Admin) -> None:
-    entries = (await fetch_settings(admin, acts=True))[settings.AUDIT_LOG]
+    entries = await admin.board.audit_log()
     for entry in entries:
         time, by, action, channel, which, value = (entry[field] for field in settings.AUDIT_ENTRY_FIELDS)
         line = f"{format_time(time)}  {describe_entry(entry, admin.show.language)}"

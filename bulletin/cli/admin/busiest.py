@@ -3,10 +3,9 @@
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
-from bulletin.core.operations.traffic import BusiestAccounts, ListBusiest
+from bulletin.core.operations.traffic import ListBusiest
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 
@@ -19,10 +18,9 @@ READS_MIN: Final = 3000
 
 async def say_busiest(admin: Admin) -> None:
     try:
-        reply = await send_request(admin, ListBusiest())
+        reply = await admin.board.ask(ListBusiest())
     except UserError:
         return  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
-    assert isinstance(reply, BusiestAccounts)
     busy = [each for each in reply.accounts if each.writes >= WRITES_MIN or each.reads >= READS_MIN]
     for each in busy[:SHOWN_MAX]:
         admin.show.say(

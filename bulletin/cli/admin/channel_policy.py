@@ -3,11 +3,9 @@
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument, command
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
-from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.option_types import choice
 
 CHANNEL_POLICY_NAMES: Final = {
@@ -37,7 +35,7 @@ _DESCRIPTIONS: Final = {
 async def channel_policy(admin: Admin, new_policy: str | None) -> None:
     if new_policy is not None:
         chosen = next(each for each, name in CHANNEL_POLICY_NAMES.items() if name == new_policy)
-        await send_request(admin, SetSetting("", settings.CHANNEL_POLICY, "", "", chosen))
-    current = (await fetch_settings(admin))[settings.CHANNEL_POLICY]
+        await admin.board.set(settings.CHANNEL_POLICY, chosen)
+    current = (await admin.board.settings(mine=True))[settings.CHANNEL_POLICY]
     admin.show.say(_DESCRIPTIONS[current])
     admin.show.record(channel_policy=CHANNEL_POLICY_NAMES[current])

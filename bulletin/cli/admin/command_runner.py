@@ -10,6 +10,8 @@ from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
 from bulletin import invocation
+from bulletin.cli.admin.control_client import UnavailableError
+from bulletin.cli.admin.control_connection import ControlConnection
 from bulletin.cli.admin.default_board import find_default_boards
 from bulletin.cli.catalogue import ADMIN_ENTRIES
 from bulletin.cli.command_job import CommandJob
@@ -17,8 +19,10 @@ from bulletin.cli.foreground_job import ForegroundService, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, CommandParser
 from bulletin.cli.progress import Progress
+from bulletin.client.api import Board
 from bulletin.client.options import LANG
 from bulletin.core.errors import N_
+from bulletin.core.operations.table import OPERATOR
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.roles.supervisor.layout import DEFAULT_DATA
@@ -56,10 +60,6 @@ class Options(CommandParser):
             self["data"] = next(iter(self.boards), self["data"])
 
 
-class UnavailableError(UserError):
-    """No answer arrived in time. The message names the role and says what to do."""
-
-
 class Admin(CommandJob):
     """Runs one admin command.
 
@@ -76,6 +76,8 @@ class Admin(CommandJob):
     def __init__(self, options: Options, show: Printer, **arguments: Any) -> None:
         super().__init__(show, **arguments)
         self.options = options
+        # A corrected name could remove or erase the wrong person.
+        self.board = Board(ControlConnection(self), OPERATOR, careful=False)
 
     async def run(self) -> int:
         # "restore" has no default: the backup selects the board.

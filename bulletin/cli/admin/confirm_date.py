@@ -3,11 +3,9 @@
 from datetime import date, datetime, time
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.parser import Argument, command
 from bulletin.core.board.settings import CONFIRMED_DATE
 from bulletin.core.errors import N_
-from bulletin.core.operations.settings import SetSetting
 from bulletin.runtime.errors import UsageError
 
 
@@ -24,6 +22,6 @@ async def confirm_date(admin: Admin, today: str) -> None:
         noon = datetime.combine(date.fromisoformat(today.strip()), time(12)).timestamp()
     except ValueError:
         raise UsageError(N_("write today's date as YYYY-MM-DD, such as 2027-03-31")) from None
-    await send_request(admin, SetSetting("", CONFIRMED_DATE, "", "", noon))
+    await admin.board.set(CONFIRMED_DATE, noon)
     admin.show.say(N_("The date is confirmed. Retention limits apply."))
     admin.show.record(confirmed=True)

@@ -3,14 +3,12 @@
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.output import describe_refusal, shown_name
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.board import settings
 from bulletin.core.errors import N_, Code, Reason, Refusal
-from bulletin.core.operations.contact import ContactPreview, PreviewContact, Unsupervised
+from bulletin.core.operations.contact import PreviewContact, Unsupervised
 from bulletin.core.operations.english import VALUES, wire_value
-from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire.fields import to_fields
 from bulletin.i18n import UserError
@@ -35,7 +33,7 @@ _DESCRIPTIONS: Final = {
     options=(YES,),
 )
 async def contact(admin: Admin, new_rule: str | None, *, yes: bool) -> None:
-    stored = await fetch_settings(admin)
+    stored = await admin.board.settings(mine=True)
     current = stored[settings.CONTACT_RULE]
     rule = wire_value(settings.CONTACT_RULE, new_rule) or current
     details: dict[str, object] = {}
@@ -53,7 +51,7 @@ async def contact(admin: Admin, new_rule: str | None, *, yes: bool) -> None:
             )
             await admin.warn_and_confirm(consequences, yes=yes)
     if rule != current:
-        await send_request(admin, SetSetting("", settings.CONTACT_RULE, "", "", rule))
+        await admin.board.set(settings.CONTACT_RULE, rule)
     admin.show.say(_DESCRIPTIONS[rule])
     admin.show.record(contact=_NAMES[rule], **details)
 
@@ -68,7 +66,7 @@ async def contact(admin: Admin, new_rule: str | None, *, yes: bool) -> None:
 )
 async def approve(admin: Admin, channels: list[str]) -> None:
     for channel in channels:
-        await send_request(admin, SetSetting("", settings.APPROVED, channel, "", True))
+        await admin.board.set(settings.APPROVED, True, channel=channel)
         admin.show.say(N_("Approved {name}."), name=channel)
         admin.show.record(approved=channel)
 
@@ -77,8 +75,7 @@ async def _fetch_preview(admin: Admin, rule: str) -> tuple[int, list[Unsupervise
     found: list[Unsupervised] = []
     while True:
         after = found[-1].name if found else ""
-        page = await send_request(admin, PreviewContact(ReadLevel.LINEARIZABLE, rule, after))
-        assert isinstance(page, ContactPreview)
+        page = await admin.board.ask(PreviewContact(ReadLevel.LINEARIZABLE, rule, after))
         found += page.unsupervised
         if not page.more:
             return page.teachers, found

@@ -3,7 +3,7 @@
 import errno
 import json
 from collections.abc import AsyncIterator, Mapping, Sequence
-from functools import cache, partial
+from functools import cache
 from http import HTTPStatus
 from pathlib import Path
 from secrets import token_hex
@@ -13,20 +13,14 @@ import attrs
 from twisted.internet.defer import TimeoutError as DeferTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
 
-from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.waiting import Wait
+from bulletin.cli.command_job import CommandJob
 from bulletin.cli.output import describe_refusal
-from bulletin.client.directory import closest_user
-from bulletin.core.errors import N_, Code, Reason, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
-from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
-from bulletin.core.operations.directory import FindPeople, PeopleFound
-from bulletin.core.operations.people import ListPeople
-from bulletin.core.operations.people_replies import People, Person
-from bulletin.core.operations.replies import Result, SettingsShown, read
+from bulletin.core.operations.replies import DecodedReply, Result, read
 from bulletin.core.operations.request_codec import write
-from bulletin.core.operations.settings import ShowSettings
-from bulletin.core.operations.table import Query, ReadLevel, Write
+from bulletin.core.operations.table import Query, Write
 from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
 from bulletin.core.wire.envelope import Encoding
 from bulletin.i18n import UserError
@@ -64,17 +58,17 @@ class NoServerError(UserError):
     """No server is running in the data directory."""
 
 
-class EvidenceError(UserError):
-    """An open or kept report prevents an erasure."""
+class UnavailableError(UserError):
+    """No answer arrived in time. The message names the role and says what to do."""
 
 
-async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:
+async def _local_replies(admin: CommandJob, request: str, body: bytes = b"") -> AsyncIterator[str]:
     async for _, reply in _replies_by_directory(admin, request, body):
         yield reply
 
 
 async def _replies_by_directory(
-    admin: Admin, request: str, body: bytes = b""
+    admin: CommandJob, request: str, body: bytes = b""
 ) -> AsyncIterator[tuple[Path, str]]:
     """Send a request to each server under ``--data`` in turn, and yield the replies.
 
@@ -137,7 +131,7 @@ def _socket_directories(data: Path) -> list[Path]:
     raise UserError(template, data=data)
 
 
-async def fetch_local_states(admin: Admin) -> list[ServerState]:
+async def fetch_local_states(admin: CommandJob) -> list[ServerState]:
     """Return the states of the servers on this machine.
 
     Those that know of a leader come first, and then those that know the most servers.
@@ -155,13 +149,13 @@ async def fetch_local_states(admin: Admin) -> list[ServerState]:
     )
 
 
-async def ask_leader(admin: Admin, request: str) -> Mapping[str, Any]:
+async def ask_leader(admin: CommandJob, request: str) -> Mapping[str, Any]:
     """Send ``POST /vote`` or ``POST /number`` to the leader, through a local server, and return the reply."""
     reply: Mapping[str, Any] = json.loads(await anext(_local_replies(admin, request)))
     return reply
 
 
-async def has_current_tables(admin: Admin, server: Path) -> bool:
+async def has_current_tables(admin: CommandJob, server: Path) -> bool:
     """Return whether the server in a directory runs, and has stored every write that was acknowledged until now."""
     try:
         answer = await http_client.send_request(
@@ -172,20 +166,22 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
     return answer.status == HTTPStatus.OK and bool(json.loads(answer.body)["current"])
 
 
-async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
+async def request_probe(admin: CommandJob, server: Path) -> Mapping[str, Any]:
     """Return a server's reply to ``POST /probe``, which is empty if the server gives none."""
     return await _inspect(admin, server, "POST /probe") or {}
 
 
 async def request_leftovers(
-    admin: Admin, server: Path, recorded: Sequence[str], age: float
+    admin: CommandJob, server: Path, recorded: Sequence[str], age: float
 ) -> Mapping[str, Any] | None:
     """Return a server's reply to ``POST /leftovers``, or None if there is none."""
     body = {"recorded": recorded, "age": age}
     return await _inspect(admin, server, "POST /leftovers", json.dumps(body).encode())
 
 
-async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") -> Mapping[str, Any] | None:
+async def _inspect(
+    admin: CommandJob, server: Path, request: str, body: bytes = b""
+) -> Mapping[str, Any] | None:
     try:
         answer = await http_client.send_request(
             admin.reactor, server, request, PROBE_TIMEOUT_SECONDS, body=body, bytes_max=FRAME_BYTES_MAX
@@ -195,29 +191,23 @@ async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") 
     return dict(json.loads(answer.body)) if answer.status == HTTPStatus.OK else None
 
 
-async def send_request(admin: Admin, request: Write | Query) -> Result:
+async def send_request(admin: CommandJob, request: Write | Query, id_: str) -> DecodedReply:
     """Send a client request with administrator rights, trying each local server until one handles it.
 
-    :raises UserError: no server runs on this machine, or the board refuses the request.
+    :param id_: makes the attempts idempotent.
+    :raises UserError: no server runs on this machine.
     :raises UnavailableError: no server can handle the request at the moment.
     """
-    id_ = token_hex(16)  # one id for all attempts makes them idempotent
     body = write(request, clock=0, timestamp=admin.now().wall, id=id_, encoding=Encoding.JSON)
     async for answer in _local_replies(admin, "POST /request", body):
-        received = read(answer.encode())
-        if not isinstance(received.result, Refusal):
-            return received.result
-        refusal = received.result
-        if refusal.retry_after is None:
-            suggestion = None
-            if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
-                suggestion = await closest_user(request.user, partial(find_people, admin))
-            error = EvidenceError if refusal.reason is Reason.HAS_EVIDENCE else UserError
-            raise error(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
+        reply = read(answer.encode())
+        if not isinstance(reply.result, Refusal) or reply.result.retry_after is None:
+            return reply
+        refusal = reply.result
     raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
 
 
-async def send_batch(admin: Admin, requests: Sequence[Timed]) -> list[Result | Refusal]:
+async def send_batch(admin: CommandJob, requests: Sequence[Timed]) -> list[Result | Refusal]:
     """Send many writes with administrator rights, and return the result or the final refusal of each.
 
     They are applied in order, unless the leader changes meanwhile.
@@ -237,7 +227,7 @@ async def send_batch(admin: Admin, requests: Sequence[Timed]) -> list[Result | R
     return results + await _send_bodies(admin, bodies) if bodies else results
 
 
-async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refusal]:
+async def _send_bodies(admin: CommandJob, bodies: list[bytes]) -> list[Result | Refusal]:
     wait = Wait(admin, OUTAGE_SECONDS_MAX, N_("the servers"))
     while True:
         try:
@@ -253,55 +243,3 @@ async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refus
             why = admin.show.language.translate_error(error)
         if not await wait.pause():
             raise UnavailableError(N_("{why} Afterwards, run the same command again to continue."), why=why)
-
-
-async def find_people(admin: Admin, query: FindPeople) -> PeopleFound:
-    found = await send_request(admin, query)
-    assert isinstance(found, PeopleFound)
-    return found
-
-
-async def fetch_people_pages(admin: Admin, which: str = "") -> list[People]:
-    """Return the pages that list all users in order of registration, or only the user ``which``."""
-    pages: list[People] = []
-    while True:
-        after = pages[-1].people[-1].name if pages else None
-        page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", which=which, after=after))
-        assert isinstance(page, People)
-        pages.append(page)
-        if not (page.more and page.people):
-            return pages
-
-
-async def fetch_people(admin: Admin) -> list[Person]:
-    return [person for page in await fetch_people_pages(admin) for person in page.people]
-
-
-async def fetch_accounts(admin: Admin) -> AccountList:
-    """Return all accounts in one list."""
-    accounts: list[Account] = []
-    while True:
-        page = await send_request(
-            admin, ListAccounts(ReadLevel.LINEARIZABLE, accounts[-1].name if accounts else None)
-        )
-        assert isinstance(page, AccountList)
-        accounts += page.accounts
-        if not page.more:
-            return attrs.evolve(page, accounts=tuple(accounts))
-
-
-async def fetch_administrators(admin: Admin) -> list[str]:
-    found = await find_people(admin, FindPeople(ReadLevel.LINEARIZABLE, manage=True, limit=500))  # they lead
-    return [person.name for person in found.people if person.is_administrator]
-
-
-async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) -> Mapping[str, Any]:
-    """Return the settings of the board, together with those of a user if one is named.
-
-    :param acts: whether to return only the audit log of administrator and moderator actions.
-    """
-    reply = await send_request(
-        admin, ShowSettings(ReadLevel.LINEARIZABLE, user, "", audit_log=acts, mine=True)
-    )
-    assert isinstance(reply, SettingsShown)
-    return reply.settings

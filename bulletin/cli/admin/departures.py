@@ -2,24 +2,18 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from functools import partial
 from typing import Final
 
 import attrs
 
+from bulletin.cli.admin.accounts import fetch_accounts, fetch_administrators, fetch_user_page
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import (
-    fetch_accounts,
-    fetch_administrators,
-    fetch_people_pages,
-    send_batch,
-    send_request,
-)
+from bulletin.cli.admin.control_client import send_batch
 from bulletin.cli.admin.departure_preview import Preview
 from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.cli.admin.open_invitations import Replacement, list_invitations
-from bulletin.cli.admin.personal_data import erase_accounts, fetch_posts
+from bulletin.cli.admin.personal_data import erase_accounts
 from bulletin.cli.admin.removal_effects import name_bots_and_channels, preview_removal
 from bulletin.cli.last_teacher import warn_before_revocation
 from bulletin.cli.lists.files import read_list_file
@@ -37,7 +31,7 @@ from bulletin.core.operations.accounts import Account
 from bulletin.core.operations.erasure import EraseUser, ListUserPosts
 from bulletin.core.operations.replies import Webhook
 from bulletin.core.operations.settings import SetSetting
-from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.table import OPERATOR, ReadLevel
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_reader import find_server_directories
 
@@ -57,7 +51,9 @@ _SECOND_QUESTION_FOLLOWS: Final = N_(
 async def list_latest_spaces(admin: Admin) -> None:
     """Print each person's user name, latest space and display name, as lines that `remove_or_erase_listed` reads."""
     accounts = [
-        each for each in (await fetch_accounts(admin)).accounts if not (each.is_erased or each.person.owner)
+        each
+        for each in (await fetch_accounts(admin.board)).accounts
+        if not (each.is_erased or each.person.owner)
     ]
     headings = N_("user"), N_("latest space"), N_("display name")
     admin.show.line(table_line(map(admin.show.language.of_keywords.translate, headings), "\t"))
@@ -69,30 +65,30 @@ async def list_latest_spaces(admin: Admin) -> None:
 
 async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
     """Warn if these people include the last administrator, or a space's last owner or teacher."""
-    administrators = await fetch_administrators(admin)
+    administrators = await fetch_administrators(admin.board)
     if administrators and all(name in leaving for name in administrators):
         warning = N_("{name} is the last administrator. Appoint another with: {command}")
         admin.show.notice(warning, name=administrators[-1], command=admin.command("users", "NAME", "admin"))
     lost, kept = set[str](), set[str]()
     teachers = []
-    for each in (await fetch_accounts(admin)).accounts:
+    for each in (await fetch_accounts(admin.board)).accounts:
         (lost if (each.person.owner or each.name) in leaving else kept).update(each.owned_spaces)
         if (each.person.may_invite or each.person.is_administrator) and each.name in leaving:
             teachers.append(each.name)
     if spaces := sorted(lost - kept):
         warning = N_("These spaces lose their last owner: {spaces}. Appoint others with 'space owner'.")
         admin.show.notice(warning, spaces=name_list(spaces, len(spaces)))
-    await warn_before_revocation(admin.show, partial(send_request, admin), teachers)
+    await warn_before_revocation(admin.show, admin.board.ask, teachers)
 
 
 async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, teacher: bool) -> None:
     """Warn if a class depends on the roles that a person loses. Either role counts as a teacher's."""
-    (page,) = await fetch_people_pages(admin, name)
+    page = await fetch_user_page(admin.board, name)
     if not any(
         (each.is_administrator and not administrator) or (each.may_invite and not teacher)
         for each in page.people
     ):
-        await warn_before_revocation(admin.show, partial(send_request, admin), [name])
+        await warn_before_revocation(admin.show, admin.board.ask, [name])
 
 
 async def remove_user(
@@ -108,7 +104,7 @@ async def remove_user(
     invitations = (
         Replacement(admin) if is_removed else await Replacement.offer(admin, preview, keep=keep_invitations)
     )
-    await send_request(admin, SetSetting("", BANNED, "", name, True, keep_webhooks))
+    await admin.board.set(BANNED, True, which=name, keep_webhooks=keep_webhooks)
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
     await invitations.carry_out()
 
@@ -116,7 +112,7 @@ async def remove_user(
 async def dismiss_administrator(admin: Admin, name: str, *, keep_webhooks: bool) -> None:
     """Revoke an administrator's rights. Name the webhooks that this revokes."""
     preview = await preview_removal(admin, [name], dismisses=True)
-    await send_request(admin, SetSetting("", ADMINISTRATOR, "", name, None, keep_webhooks))
+    await admin.board.set(ADMINISTRATOR, None, which=name, keep_webhooks=keep_webhooks)
     report_revoked(admin.show, () if keep_webhooks else preview.webhooks)
 
 
@@ -127,7 +123,7 @@ async def make_guest(admin: Admin, name: str, *, keep_invitations: bool) -> None
     invitations = await Replacement.offer(
         admin, attrs.evolve(preview, invitations=for_members), keep=keep_invitations
     )
-    await send_request(admin, SetSetting("", GUEST, "", name, True))
+    await admin.board.set(GUEST, True, which=name)
     report_revoked(admin.show, preview.webhooks)
     await invitations.carry_out()
 
@@ -140,9 +136,9 @@ def _affected(accounts: Iterable[Account], *, erases: bool) -> list[str]:
 async def erase_user(
     admin: Admin, name: str, *, yes: bool, discards_evidence: bool, keep_invitations: bool
 ) -> None:
-    await fetch_posts(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name))  # refuses an unknown name first
+    await admin.board.ask(ListUserPosts(ReadLevel.LINEARIZABLE, name))  # refuses an unknown name first
     await warn_of_lost_roles(admin, [name])
-    named = (each for each in (await fetch_accounts(admin)).accounts if each.name == name)
+    named = (each for each in (await fetch_accounts(admin.board)).accounts if each.name == name)
     preview = await preview_removal(admin, _affected(named, erases=True))
     report_revoked(admin.show, preview.webhooks, dry_run=True)
     name_bots_and_channels(admin, preview)
@@ -154,7 +150,7 @@ async def erase_user(
     invitations = await Replacement.offer(admin, preview, keep=keep_invitations)
     count, skipped = await erase_accounts(admin, [name], invitations.carry_out)
     if skipped:  # Without the option, the board refuses again, and its message says why.
-        await send_request(admin, EraseUser("", name, discards_evidence=discards_evidence))
+        await admin.board.ask(EraseUser(OPERATOR, name, discards_evidence=discards_evidence))
         count, _ = await erase_accounts(admin, [name], invitations.carry_out)
     message = N_("Erased {name}. Deleted posts: {number}. Earlier backups still contain them.")
     admin.show.say(message, name=name, number=count)
@@ -190,7 +186,7 @@ async def remove_or_erase_listed(
     """
     show, (text, encoding) = admin.show, read_list_file(file)
     notify_of_encodings(show, {file: encoding})
-    accounts = (await fetch_accounts(admin)).accounts
+    accounts = (await fetch_accounts(admin.board)).accounts
     spellings = {name for each in accounts for name in _spellings(each)}
     labels = {as_cell(cell) for each in accounts for cell in (each.latest_space, each.person.display_name)}
     leavers = read_leavers(
@@ -302,7 +298,10 @@ async def _remove_listed(
         for start in range(0, len(remaining), _REMOVALS_PER_BATCH):
             progress.bar(show.translate(N_("Removing")), start, len(remaining), f"{start} / {len(remaining)}")
             names, now = remaining[start : start + _REMOVALS_PER_BATCH], admin.now().wall
-            batch = [(SetSetting("", BANNED, "", name, True, keep_webhooks), now) for name in names]
+            batch = [
+                (SetSetting(OPERATOR, BANNED, which=name, value=True, keeps_webhooks=keep_webhooks), now)
+                for name in names
+            ]
             for name, result in zip(names, await send_batch(admin, batch), strict=True):
                 if isinstance(result, Refusal):
                     why = describe_refusal(result, "", show.language)

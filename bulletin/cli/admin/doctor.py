@@ -17,7 +17,6 @@ from bulletin.cli.admin.cluster_view import (
     translate_problem,
 )
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.admin.diagnosis.bugs import check_bugs
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
@@ -34,7 +33,6 @@ from bulletin.core.durations import format_duration
 from bulletin.core.errors import N_
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.operations.people import ShowAbout
-from bulletin.core.operations.people_replies import About
 from bulletin.core.operations.table import ReadLevel
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.backups import check_backups
@@ -153,8 +151,8 @@ def _print_finding(admin: Admin, finding: Finding, cluster: ClusterView | None =
 async def _say_page_url(admin: Admin) -> None:
     """Say where links point. Only the operator can tell whether that is still right, as after a restore."""
     with suppress(UserError):  # the findings explain an outage
-        about = await send_request(admin, ShowAbout(ReadLevel.LOCAL))
-        if isinstance(about, About) and about.page_url:
+        about = await admin.board.ask(ShowAbout(ReadLevel.LOCAL))
+        if about.page_url:
             admin.show.say(N_("Invitations and other links begin with {address}"), address=about.page_url)
 
 

@@ -4,7 +4,6 @@ from collections.abc import Iterable
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.core.board.settings import (
     INVITE_ONLY,
@@ -18,9 +17,8 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.operations.english import VALUES
-from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
-from bulletin.core.operations.teachers import ListTeachers, TeacherList, TeacherOrOwner
+from bulletin.core.operations.teachers import ListTeachers, TeacherOrOwner
 from bulletin.runtime.option_types import choice
 
 _PURPOSE_BY_NAME: Final = {name: stored for stored, name in VALUES[PURPOSE].items()}
@@ -36,8 +34,7 @@ async def _fetch_teachers_and_owners(admin: Admin) -> list[TeacherOrOwner]:
     people: list[TeacherOrOwner] = []
     while True:
         after = people[-1].name if people else ""
-        page = await send_request(admin, ListTeachers(ReadLevel.LINEARIZABLE, "", after))
-        assert isinstance(page, TeacherList)
+        page = await admin.board.ask(ListTeachers(ReadLevel.LINEARIZABLE, after=after))
         people += page.people
         if not page.more:
             return people
@@ -78,7 +75,7 @@ async def teachers(admin: Admin) -> None:
     options=(YES,),
 )
 async def purpose(admin: Admin, name: str | None, *, yes: bool) -> None:
-    board = await fetch_settings(admin)
+    board = await admin.board.settings(mine=True)
     current = board.get(PURPOSE) or ""
     if name is not None:
         chosen = _PURPOSE_BY_NAME[name]
@@ -89,7 +86,7 @@ async def purpose(admin: Admin, name: str | None, *, yes: bool) -> None:
             await admin.warn_and_confirm(warning, yes=yes)
         if chosen in PURPOSES_WITH_TEACHERS and current not in PURPOSES_WITH_TEACHERS:
             await _confirm_badges(admin, yes=yes)
-        await send_request(admin, SetSetting("", PURPOSE, "", "", chosen))
+        await admin.board.set(PURPOSE, chosen)
         current = chosen
     admin.show.say(_DESCRIPTIONS[current])
     admin.show.record(purpose=VALUES[PURPOSE].get(current))
@@ -115,8 +112,8 @@ async def _confirm_badges(admin: Admin, *, yes: bool) -> None:
 async def privacy_notice(admin: Admin, address: str | None) -> None:
     if address is not None:
         url = address.strip()
-        await send_request(admin, SetSetting("", PRIVACY_URL, "", "", None if url in {"", "-"} else url))
-    current = (await fetch_settings(admin)).get(PRIVACY_URL) or ""
+        await admin.board.set(PRIVACY_URL, None if url in {"", "-"} else url)
+    current = (await admin.board.settings(mine=True)).get(PRIVACY_URL) or ""
     admin.show.say(
         N_("The privacy notice is at {address}") if current else N_("The board links to no privacy notice."),
         address=current,

@@ -1,21 +1,18 @@
 """The commands ``setup`` and ``invite``, which issue links that are opened in a browser."""
 
 from math import ceil
-from typing import Any, Final
+from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.guests import LAST_DAY, link_fields, say_what_link_opens
 from bulletin.cli.output import format_time, warn_of_early_expiry
 from bulletin.cli.parser import command
-from bulletin.client.links import link_url, new_link_key
+from bulletin.client.links import NewLink
 from bulletin.client.options import TEXT
 from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
-from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
-from bulletin.core.operations.people import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
-from bulletin.core.operations.people_replies import About, Link, LinkCreated, LinkList
-from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.people import LINK_DAYS_MAX
+from bulletin.core.operations.people_replies import Link
 from bulletin.roles.supervisor.banner import qr_code
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
@@ -30,26 +27,15 @@ _KIND_NAMES: Final = {
 }
 
 
-async def issue_link(
-    admin: Admin, kind: LinkKind, *, user: str = "", days: int | None = None, **fields: Any
-) -> str:
-    """Issue a link and return it. Only the link goes to standard output, so that a script can capture it.
-
-    :param user: whose password a reset link resets.
-    :param days: for how long the link works; None for the default of its kind.
-    :param fields: further fields of `CreateLink`.
-    """
-    page, key = (await fetch_settings(admin))[PAGE_URL], new_link_key()
-    created = await send_request(admin, CreateLink("", kind, key, user, days, **fields))
-    assert isinstance(created, LinkCreated)
-    link = link_url(page or DEFAULT_PAGE_URL, kind, key)
-    admin.show.result([link], id=created.id, link=link, **link_fields(created.guests))
-    warn_of_early_expiry(admin.show, created.days_behind)
-    if not page:
+def print_link(admin: Admin, link: NewLink) -> str:
+    """Print a link's URL and return it. Only that goes to standard output, so that a script can capture it."""
+    is_path = link.address.startswith("/")
+    url = DEFAULT_PAGE_URL + link.address if is_path else link.address
+    admin.show.result([url], id=link.id, link=url, **link_fields(link.guests))
+    warn_of_early_expiry(admin.show, link.days_behind)
+    if is_path:
         warn_of_default_url(admin)
-    if kind is LinkKind.INVITE:
-        say_what_link_opens(admin.show, created.guests)
-    return link
+    return url
 
 
 def warn_of_default_url(admin: Admin) -> None:
@@ -71,9 +57,8 @@ def warn_of_default_url(admin: Admin) -> None:
     ),
 )
 async def setup(admin: Admin) -> None:
-    about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
-    assert isinstance(about, About)
-    await issue_link(admin, LinkKind.SETUP)
+    about = await admin.board.about()
+    print_link(admin, await admin.board.create_setup_link())
     admin.show.notice(N_("Whoever opens this link first becomes an administrator. It expires in a day."))
     if about.has_administrator:
         admin.show.notice(N_("The board already has an administrator, who will remain one."))
@@ -122,22 +107,23 @@ async def invite(
 ) -> None:
     if revoke is not None:
         id_ = revoke.strip().lower()
-        await send_request(admin, RevokeLink("", id_))
+        await admin.board.revoke_link(id_)
         admin.show.result([admin.show.translate(N_("The link was revoked."))], revoked=id_)
     elif flags["list"]:
         await _list_links(admin)
     elif flags["teacher"]:
-        await issue_link(admin, LinkKind.INVITE, days=days, for_teacher=True)
+        print_link(admin, await admin.board.create_teacher_invitation(days))
+        say_what_link_opens(admin.show, None)
         admin.show.notice(
             N_("The first person to accept this invitation becomes a teacher. Send it privately.")
         )
     else:
-        terms: dict[str, Any] = {
-            "for_guests": flags["guest"],
-            "channels": tuple(channel or ()),
-            "guest_until": until or 0.0,
-        }
-        link = await issue_link(admin, LinkKind.INVITE, days=days, **terms)
+        if flags["guest"]:
+            created = await admin.board.create_guest_invitation(channel or (), until=until, days=days)
+        else:
+            created = await admin.board.create_invitation(days)
+        link = print_link(admin, created)
+        say_what_link_opens(admin.show, created.guests)
         days = min(days, ceil((until - admin.now().wall) / 86_400)) if until else days
         if code := qr_code(link):
             admin.show.line(code)
@@ -151,10 +137,8 @@ async def invite(
 
 
 async def _list_links(admin: Admin) -> None:
-    reply = await send_request(admin, ListLinks(ReadLevel.LINEARIZABLE, ""))
-    assert isinstance(reply, LinkList)
     rows = []
-    for link in reply.links:
+    for link in await admin.board.links():
         user, creator = link.which or None, link.creator or None
         mark = {"teacher": True} if link.for_teacher else link_fields(link.guests)
         admin.show.record(

@@ -1,9 +1,8 @@
 """Names the accounts that wrong passwords have locked, for ``doctor``."""
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.core.errors import N_
-from bulletin.core.operations.logins import ListLockouts, LockoutList
+from bulletin.core.operations.logins import ListLockouts
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 
@@ -11,10 +10,9 @@ from bulletin.runtime.escape import escape_controls
 async def say_lockouts(admin: Admin) -> None:
     """Print the recent lockouts. They are no finding, or any stranger could change the exit status."""
     try:
-        reply = await send_request(admin, ListLockouts())
+        reply = await admin.board.ask(ListLockouts())
     except UserError:
         return  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
-    assert isinstance(reply, LockoutList)
     if not reply.accounts:
         return
     names = ", ".join(f"{escape_controls(each.name)} ({each.count}x)" for each in reply.accounts)

@@ -16,8 +16,8 @@ from bulletin.cli.admin.cluster_view import (
     inspect_cluster,
     not_ready_error,
 )
-from bulletin.cli.admin.command_runner import Admin, UnavailableError
-from bulletin.cli.admin.control_client import NoServerError, ServerState, fetch_local_states
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import NoServerError, ServerState, UnavailableError, fetch_local_states
 from bulletin.cli.admin.tolerance import do_all_voters_work, say_tolerance
 from bulletin.cli.admin.votes import (
     NO_LEADER,

@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from typing import Final
 
-from bulletin.cli.admin.command_runner import Admin, UnavailableError
-from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import UnavailableError
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, Argument, command, run_subcommand, subcommand
 from bulletin.core.board.settings import PAGE_URL
@@ -22,6 +22,7 @@ from bulletin.core.operations.mail import (
     ShowMailStatus,
     normalize_sso_addresses,
 )
+from bulletin.core.operations.table import OPERATOR
 from bulletin.core.server.mail.gateway import DATA_TIMEOUT_SECONDS, REPLY_TIMEOUT_SECONDS, Status
 from bulletin.core.wire.fields import to_fields
 from bulletin.i18n import UserError
@@ -63,47 +64,41 @@ async def _check(admin: Admin) -> int:
 
 
 async def _switch_on(admin: Admin, times: str | None, zone: str | None, sso_addresses: str | None) -> None:
-    old = await _fetch_status(admin)
+    old = await admin.board.ask(ShowMailStatus())
     request = ConfigureMail(
         is_on=True,
         times=old.times if times is None else times,
         zone=zone or old.zone or local_zone() or "UTC",
         sso_addresses=old.sso_addresses if sso_addresses is None else sso_addresses,
     )
-    await send_request(admin, request)
+    await admin.board.ask(request)
     await _show_status(admin)
 
 
 async def _switch_off(admin: Admin) -> None:
-    await send_request(admin, ConfigureMail(is_on=False))
+    await admin.board.ask(ConfigureMail(is_on=False))
     await _show_status(admin)
 
 
 async def _send_summaries(admin: Admin) -> None:
-    await send_request(admin, SendSummaries())
+    await admin.board.ask(SendSummaries())
     await _show_status(admin)
 
 
 async def diagnose_mail(admin: Admin) -> list[Finding]:
     try:
-        return list(check_mail(await _fetch_status(admin)))
+        return list(check_mail(await admin.board.ask(ShowMailStatus())))
     except UserError:
         return []  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
 
 
-async def _fetch_status(admin: Admin) -> MailStatus:
-    status = await send_request(admin, ShowMailStatus())
-    assert isinstance(status, MailStatus)
-    return status
-
-
 async def _test(admin: Admin, address: str) -> int:
-    show, server = admin.show, (await _fetch_status(admin)).server
-    await send_request(admin, SendTestMail("", address, show.language.code))
+    show, server = admin.show, (await admin.board.ask(ShowMailStatus())).server
+    await admin.board.ask(SendTestMail(OPERATOR, address, show.language.code))
     wait = Wait(admin, TEST_TIMEOUT_SECONDS, N_("the mail server"))
-    status = await _fetch_status(admin)
+    status = await admin.board.ask(ShowMailStatus())
     while status.test == TEST_PENDING and await wait.pause():
-        status = await _fetch_status(admin)
+        status = await admin.board.ask(ShowMailStatus())
     if status.server != server or status.test in ("", TEST_PENDING):
         raise UnavailableError(N_("The test did not finish, or the leader has changed. Try again."))
     show.record(result=status.test, detail=status.test_detail, server=server)
@@ -128,12 +123,12 @@ def _say_off(admin: Admin, status: MailStatus) -> None:
 
 async def _show_status(admin: Admin) -> list[Finding]:
     """Print the state and its problems, and return those."""
-    show, status = admin.show, await _fetch_status(admin)
+    show, status = admin.show, await admin.board.ask(ShowMailStatus())
     show.record(**to_fields(status))
     if status.state is MailState.OFF:
         _say_off(admin, status)
     elif status.state is MailState.ON:
-        page = (await fetch_settings(admin))[PAGE_URL]
+        page = (await admin.board.settings(mine=True))[PAGE_URL]
         show.say(
             N_("E-mail is on, through {smtp}. Links begin with {address}"), smtp=status.smtp, address=page
         )

@@ -14,7 +14,7 @@ import attrs
 
 from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_batch
+from bulletin.cli.admin.control_client import send_batch
 from bulletin.cli.admin.links import DEFAULT_PAGE_URL, warn_of_default_url
 from bulletin.cli.guests import format_end
 from bulletin.cli.output import describe_refusal, format_time, warn_of_early_expiry
@@ -28,7 +28,7 @@ from bulletin.core.operations.people_replies import LinkCreated
 from bulletin.core.operations.removal import RemovalPreview, UsableInvitation
 from bulletin.core.operations.replies import Result
 from bulletin.core.operations.settings import SetSetting
-from bulletin.core.operations.table import Write
+from bulletin.core.operations.table import OPERATOR, Write
 from bulletin.core.server.auth.invitation_codes import new_invitation_code
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
@@ -114,8 +114,10 @@ def _new_link(old: UsableInvitation, now: float) -> CreateLink:
     """Return the request for a link that lasts as long as ``old``, and opens no more."""
     days = min(LINK_DAYS_MAX, max(1, ceil((old.expires - now) / DAY)))
     if old.space:  # As the operator's own, the new link would be able to do more than a teacher's.
-        return CreateLink("", LinkKind.JOIN, new_link_key(), "", days, old.space, replaces=True, like=old.id)
-    request = CreateLink("", LinkKind.INVITE, new_link_key(), days=days)
+        return CreateLink(
+            OPERATOR, LinkKind.JOIN, new_link_key(), days=days, space=old.space, replaces=True, like=old.id
+        )
+    request = CreateLink(OPERATOR, LinkKind.INVITE, new_link_key(), days=days)
     if old.guests is None:
         return request
     return attrs.evolve(request, for_guests=True, channels=old.guests.channels, guest_until=old.guests.until)
@@ -127,11 +129,11 @@ async def _send(admin: Admin, requests: Sequence[Write]) -> list[Result | Refusa
 
 async def _revoke(admin: Admin, links: Sequence[UsableInvitation], *, has_code: bool) -> str:
     """End these links and the invitation code. Return the new code, if the board had one."""
-    requests: list[Write] = [RevokeLink("", link.id, link.space) for link in links]
+    requests: list[Write] = [RevokeLink(OPERATOR, link.id, link.space) for link in links]
     # Without any code, a board that has no administrator would seem to await its setup.
     code = new_invitation_code(token_bytes) if has_code else ""
     if code:
-        requests.append(SetSetting("", INVITE, "", "", code))
+        requests.append(SetSetting(OPERATOR, INVITE, value=code))
     for result in await _send(admin, requests):
         if isinstance(result, Refusal) and result.code is not Code.INVALID_LINK:  # That link is gone already.
             raise UserError(describe_refusal(result, "", admin.show.language))
@@ -139,7 +141,7 @@ async def _revoke(admin: Admin, links: Sequence[UsableInvitation], *, has_code: 
 
 
 async def _replace(admin: Admin, links: Sequence[UsableInvitation], *, has_code: bool) -> None:
-    show, page = admin.show, (await fetch_settings(admin))[PAGE_URL]
+    show, page = admin.show, (await admin.board.settings(mine=True))[PAGE_URL]
     originals = _one_for_each_place(links)
     requests = [_new_link(old, admin.now().wall) for old in originals]
     results = await _send(admin, requests)  # This goes first, because a space's new link copies the old one.

@@ -9,10 +9,7 @@ from typing import Any
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import (
-    EvidenceError,
-    send_request,
-)
+from bulletin.cli.admin.control_connection import EvidenceError
 from bulletin.cli.export.directory import INDEX, PERSONAL_DATA, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
@@ -28,21 +25,13 @@ from bulletin.core.operations.erasure import (
     EraseUser,
     ListUserData,
     ListUserPosts,
-    UserData,
     UserPosts,
 )
 from bulletin.core.operations.files import Download
 from bulletin.core.operations.people_replies import PostsDeleted
-from bulletin.core.operations.replies import FileRead
-from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.table import OPERATOR, ReadLevel
 from bulletin.core.wire.publications import Published
 from bulletin.i18n import UserError
-
-
-async def fetch_posts(admin: Admin, query: ListUserPosts) -> UserPosts:
-    page = await send_request(admin, query)
-    assert isinstance(page, UserPosts)
-    return page
 
 
 async def _batches(
@@ -51,7 +40,7 @@ async def _batches(
     """Yield all posts that a scan finds. Those of one stream are consecutive, and oldest first."""
     page, count = UserPosts((), more=True), 0
     while page.more:
-        page = await fetch_posts(admin, attrs.evolve(query, cursor=page.cursor))
+        page = await admin.board.ask(attrs.evolve(query, cursor=page.cursor))
         if page.posts:
             yield page.posts
         count += len(page.posts)
@@ -90,9 +79,7 @@ async def erase_accounts(
     """
 
     async def step(name: str, *posts: Published) -> PostsDeleted:
-        reply = await send_request(admin, EraseUser("", name, tuple((one.stream, one.seq) for one in posts)))
-        assert isinstance(reply, PostsDeleted)
-        return reply
+        return await admin.board.ask(EraseUser(OPERATOR, name, tuple((one.stream, one.seq) for one in posts)))
 
     count, is_complete, skipped = 0, False, []
     try:
@@ -123,7 +110,7 @@ async def erase_accounts(
 async def export_user(admin: Admin, name: str, to: Path) -> None:
     try:
         directory = ExportDirectory(to, str(admin.options["data"].resolve()), name)
-        await send_request(admin, AuditExport("", name))
+        await admin.board.ask(AuditExport(OPERATOR, name))
         directory.clear()
         await _write_personal_data(admin, directory, name)
         written = []
@@ -170,8 +157,7 @@ async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: s
     by_setting: dict[str, list[dict[str, Any]]] = {}
     query = ListUserData(ReadLevel.LINEARIZABLE, name)
     while True:
-        page = await send_request(admin, query)
-        assert isinstance(page, UserData)
+        page = await admin.board.ask(query)
         if not page.entries:
             break
         for entry in map(english_export_entry, page.entries):
@@ -216,7 +202,6 @@ async def _download(admin: Admin, file: File, directory: ExportDirectory, path: 
     with directory.replace(path) as target:
         done = 0
         while done < piece_count(file.size):
-            reply = await send_request(admin, Download(ReadLevel.LINEARIZABLE, "", file.id, done))
-            assert isinstance(reply, FileRead)
+            reply = await admin.board.ask(Download(ReadLevel.LINEARIZABLE, OPERATOR, file.id, done))
             target.writelines(map(b64decode, reply.pieces))
             done += len(reply.pieces)

@@ -4,15 +4,10 @@ from secrets import token_bytes
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.parser import YES, Argument, command
 from bulletin.cli.start_advice import AWAITS_SETUP
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
-from bulletin.core.operations.people import ShowAbout
-from bulletin.core.operations.people_replies import About
-from bulletin.core.operations.replies import WebhookList
-from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.core.server.auth.invitation_codes import new_invitation_code
@@ -50,10 +45,10 @@ async def policy(admin: Admin, new_policy: str | None, code: str | None, *, yes:
             ),
             policy=new_policy,
         )
-    before = await _fetch_about(admin)
+    before = await admin.board.about()
     if new_policy == POLICY_NAMES[settings.INVITE_ONLY]:
         code = code or new_invitation_code(token_bytes)
-        await send_request(admin, SetSetting("", settings.INVITE, "", "", code))
+        await admin.board.set(settings.INVITE, code)
     elif new_policy and before.policy == settings.INVITE_ONLY and not before.awaits_setup:
         warning = N_(
             "The board is invite-only. With {policy}, anybody who reaches it can read all public channels, "
@@ -62,8 +57,8 @@ async def policy(admin: Admin, new_policy: str | None, code: str | None, *, yes:
         await admin.warn_and_confirm(warning, yes=yes, policy=new_policy)
     if new_policy is not None:
         chosen = next(each for each, name in POLICY_NAMES.items() if name == new_policy)
-        await send_request(admin, SetSetting("", settings.POLICY, "", "", chosen))
-    after = await _fetch_about(admin) if new_policy else before
+        await admin.board.set(settings.POLICY, chosen)
+    after = await admin.board.about() if new_policy else before
     admin.show.say(_DESCRIPTIONS[after.policy])
     if after.awaits_setup:
         admin.show.notice(AWAITS_SETUP)
@@ -75,16 +70,9 @@ async def policy(admin: Admin, new_policy: str | None, code: str | None, *, yes:
         await _name_webhooks(admin)
 
 
-async def _fetch_about(admin: Admin) -> About:
-    about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
-    assert isinstance(about, About)
-    return about
-
-
 async def _name_webhooks(admin: Admin) -> None:
     """Name the webhooks from before a stricter policy, since a stranger may have created one."""
-    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", ""))
-    assert isinstance(reply, WebhookList)
+    reply = await admin.board.ask(ListWebhooks(ReadLevel.LINEARIZABLE))
     message = N_(
         "The webhook {name} in {channel}, by {creator}, can still post. To revoke it, run: {command}"
     )

@@ -6,13 +6,12 @@ from itertools import chain
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.output import name_list
 from bulletin.core.board.settings import MEMBER
 from bulletin.core.errors import N_
 from bulletin.core.operations.removal import PreviewRemoval, RemovalPreview
 from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
-from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.table import OPERATOR, ReadLevel
 
 
 async def preview_removal(admin: Admin, names: Sequence[str], *, dismisses: bool = False) -> RemovalPreview:
@@ -24,8 +23,9 @@ async def preview_removal(admin: Admin, names: Sequence[str], *, dismisses: bool
         return RemovalPreview(())
     if len(names) <= ROLES_PER_REQUEST_MAX:
         role = MEMBER if dismisses else ""
-        reply = await send_request(admin, PreviewRemoval(ReadLevel.LINEARIZABLE, "", "", tuple(names), role))
-        assert isinstance(reply, RemovalPreview)
+        reply = await admin.board.ask(
+            PreviewRemoval(ReadLevel.LINEARIZABLE, OPERATOR, channel="", members=tuple(names), role=role)
+        )
         if not reply.more or len(names) == 1:
             return reply
     # The request or its reply would be too long.

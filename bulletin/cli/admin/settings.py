@@ -5,7 +5,6 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument, command
 from bulletin.client.options import TEXT
 from bulletin.core.board.settings import (
@@ -31,7 +30,6 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB, TEACHER_QUOTA_BYTES, USER_QUOTA_BYTES
-from bulletin.core.operations.settings import SetSetting
 from bulletin.roles.server.configured_settings import is_public_url
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
@@ -45,8 +43,8 @@ from bulletin.transport.endpoints import quote_input
     Argument(N_("NAME"), "name"),
 )
 async def rename(admin: Admin, name: str) -> None:
-    await send_request(admin, SetSetting("", BOARD_NAME, "", "", name))
-    current = (await fetch_settings(admin))[BOARD_NAME]
+    await admin.board.set(BOARD_NAME, name)
+    current = (await admin.board.settings(mine=True))[BOARD_NAME]
     admin.show.say(
         N_("The board is now called {name}.") if current else N_("The board has no name now."), name=current
     )
@@ -76,15 +74,15 @@ def _parse_url(text: str) -> str:
     Argument(N_("ADDRESS"), "address", OptionType(_parse_url), optional=True),
 )
 async def page(admin: Admin, address: str | None) -> None:
-    was_open = (await fetch_settings(admin))[POLICY] == OPEN
+    was_open = (await admin.board.settings(mine=True))[POLICY] == OPEN
     if address == _AUTO:
-        await send_request(admin, SetSetting("", PAGE_URL_SOURCE, "", "", GUESSED))
+        await admin.board.set(PAGE_URL_SOURCE, GUESSED)
         admin.show.say(
             N_("Within seconds, the URL will follow the machine, unless the board runs with --address.")
         )
     elif address is not None:
-        await send_request(admin, SetSetting("", PAGE_URL, "", "", address))
-    current = (await fetch_settings(admin))[PAGE_URL]
+        await admin.board.set(PAGE_URL, address)
+    current = (await admin.board.settings(mine=True))[PAGE_URL]
     admin.show.say(
         N_("The URL of the web UI is {address}") if current else N_("The URL of the web UI is not set."),
         address=current,
@@ -131,12 +129,12 @@ _LIMITS: Final = _SIZES | _SHARES | _CAPACITY
 
 async def _keep_teacher_quota(admin: Admin, new_account_quota: int) -> None:
     """Store the teachers' larger quota, which follows the accounts' once only that one is set."""
-    current = await fetch_settings(admin)
+    current = await admin.board.settings(mine=True)
     of_teachers = current[TEACHER_QUOTA]
     # With any other pair of values, the teachers' quota is stored already, or is the accounts'.
     has_defaults = (current[USER_QUOTA], of_teachers) == (USER_QUOTA_BYTES, TEACHER_QUOTA_BYTES)
     if has_defaults and new_account_quota < of_teachers:
-        await send_request(admin, SetSetting("", TEACHER_QUOTA, "", "", of_teachers))
+        await admin.board.set(TEACHER_QUOTA, of_teachers)
         message = N_(
             "Teachers and administrators keep their {size} MiB. To change that, use --teacher-space."
         )
@@ -163,18 +161,18 @@ async def limits(
     admin: Admin, rate: str | None, exempt: str | None, unexempt: str | None, **given: int | None
 ) -> None:
     if rate is not None:
-        await send_request(admin, SetSetting("", RATE_LIMITED, "", "", rate == "on"))
+        await admin.board.set(RATE_LIMITED, rate == "on")
     for user, value in ((exempt, True), (unexempt, None)):
         if user is not None:
-            await send_request(admin, SetSetting("", RATE_EXEMPT, "", user, value))
+            await admin.board.set(RATE_EXEMPT, value, which=user)
     if given["account_space"] and not given["teacher_space"]:
         # This comes first, because a command that is cut off must not leave the teachers' quota lowered.
         await _keep_teacher_quota(admin, given["account_space"])
     for name, (setting, _) in _LIMITS.items():
         limit = given[name.replace("-", "_")]
         if limit is not None:
-            await send_request(admin, SetSetting("", setting, "", "", limit))
-    current = await fetch_settings(admin)
+            await admin.board.set(setting, limit)
+    current = await admin.board.settings(mine=True)
     known = {name: current[setting] for name, (setting, _) in _LIMITS.items()}
     say = admin.show.language.translate
     rows = [

@@ -8,13 +8,8 @@ from typing import Any, Final
 import attrs
 from twisted.internet.threads import deferToThread
 
+from bulletin.cli.admin.accounts import fetch_administrators, fetch_user_page
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import (
-    fetch_administrators,
-    fetch_people_pages,
-    fetch_settings,
-    send_request,
-)
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.sso_secret_probe import probe_login
 from bulletin.cli.admin.waiting import Wait
@@ -25,14 +20,12 @@ from bulletin.core.errors import N_, Reason
 from bulletin.core.operations.sso import (
     CheckProvider,
     ListUnlinked,
-    ProviderChecked,
     ProviderShown,
     ReleaseIdentity,
     SetProvider,
     ShowProvider,
-    UnlinkedAccounts,
 )
-from bulletin.core.operations.table import ReadLevel
+from bulletin.core.operations.table import OPERATOR, ReadLevel
 from bulletin.core.server.push.services import split_url
 from bulletin.i18n import UserError
 from bulletin.monitoring.checks.verdicts import Finding
@@ -123,7 +116,7 @@ async def _switch_off(admin: Admin, *, yes: bool) -> None:
     admin.require_unambiguous_board()
     if (await _fetch_provider(admin)).issuer:
         await admin.warn_and_confirm(N_("Accounts without a password will need a reset link."), yes=yes)
-    await send_request(admin, SetProvider(""))
+    await admin.board.ask(SetProvider(OPERATOR))
     await _show(admin)
 
 
@@ -134,7 +127,7 @@ async def _show_unlinked(admin: Admin) -> None:
 async def _release(admin: Admin, name: str) -> None:
     if not (name := name.strip()):
         raise UsageError(N_("release needs a user's name"))
-    await send_request(admin, ReleaseIdentity("", name))
+    await admin.board.ask(ReleaseIdentity(OPERATOR, name))
     message = admin.show.translate(N_("The identity can now get another account."))
     admin.show.result([message], released=name)
     if (await _fetch_provider(admin)).name_claim:
@@ -208,9 +201,7 @@ command("sso", N_("Configures single sign-on. Without COMMAND, shows its status.
 
 
 async def _fetch_provider(admin: Admin) -> ProviderShown:
-    provider = await send_request(admin, ShowProvider(ReadLevel.LINEARIZABLE))
-    assert isinstance(provider, ProviderShown)
-    return provider
+    return await admin.board.ask(ShowProvider(ReadLevel.LINEARIZABLE))
 
 
 async def _change(
@@ -240,7 +231,7 @@ async def _change(
     if action == "require":
         await _confirm_requiring(admin, new, yes=yes)
     fields = attrs.asdict(new, filter=attrs.filters.exclude("redirect_uri", "claims", "join_as"))
-    await send_request(admin, SetProvider("", **fields, join_as=changes.get("join_as", "")))
+    await admin.board.ask(SetProvider(OPERATOR, **fields, join_as=changes.get("join_as", "")))
     if client:
         admin.show.notice(
             N_("Start every web role with the client secret in BULLETIN_SSO_SECRET, and try a login.")
@@ -293,7 +284,7 @@ async def _show(admin: Admin) -> ProviderShown:
         say(N_("It is required, except of administrators and bots. Days per login: {days}"), **values)
     else:
         say(N_("It is optional: passwords also work. Days per login: {days}"), **values)
-    is_invite_only = (await fetch_settings(admin))[POLICY] == INVITE_ONLY
+    is_invite_only = (await admin.board.settings(mine=True))[POLICY] == INVITE_ONLY
     if provider.join_rule:
         _show_join_rule(admin, provider, has_guests=is_invite_only)
     elif is_invite_only:
@@ -323,8 +314,7 @@ async def _list_unlinked(admin: Admin) -> int:
     """Print the accounts without an identity, and return their number."""
     count, cursor = 0, None
     while cursor != "":
-        page = await send_request(admin, ListUnlinked(ReadLevel.LINEARIZABLE, "", cursor))
-        assert isinstance(page, UnlinkedAccounts)
+        page = await admin.board.ask(ListUnlinked(ReadLevel.LINEARIZABLE, after=cursor))
         for user in page.users:
             admin.show.result([escape_controls(user)], unlinked=user)
         count, cursor = count + len(page.users), page.cursor
@@ -341,8 +331,7 @@ async def _problem_of(admin: Admin, issuer: str) -> str:
     """Have the leader fetch a provider's keys, and return what went wrong, or an empty string."""
     wait = Wait(admin, CHECK_TIMEOUT_SECONDS, N_("the provider"))
     while True:
-        checked = await send_request(admin, CheckProvider("", issuer))
-        assert isinstance(checked, ProviderChecked)
+        checked = await admin.board.ask(CheckProvider(OPERATOR, issuer))
         if not checked.is_pending:
             return escape_controls(checked.problem)
         if not await wait.pause():
@@ -374,9 +363,9 @@ async def _require_web_role(admin: Admin, provider: ProviderShown) -> None:
 
 async def _check_fallback_password(admin: Admin) -> list[Finding]:
     """Return a finding if the board has administrators, but none with a usable password."""
-    names = await fetch_administrators(admin)
+    names = await fetch_administrators(admin.board)
     for name in names:
-        (page,) = await fetch_people_pages(admin, name)
+        page = await fetch_user_page(admin.board, name)
         if not page.sso_only:
             return []
     return [

@@ -2,14 +2,12 @@
 
 from heapq import nlargest
 
+from bulletin.cli.admin.accounts import fetch_accounts
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_accounts, fetch_local_states, send_request
+from bulletin.cli.admin.control_client import fetch_local_states
 from bulletin.cli.parser import command
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
-from bulletin.core.operations.space_replies import Space, SpaceList
-from bulletin.core.operations.spaces import ListSpaces
-from bulletin.core.operations.table import ReadLevel
 from bulletin.runtime.option_types import Option, integer
 from bulletin.storage.offline.offline_reader import read_database_size
 
@@ -20,7 +18,7 @@ from bulletin.storage.offline.offline_reader import read_database_size
     options=(Option("top", integer(1, 10**6), N_("how many spaces and accounts to list"), "10"),),
 )
 async def storage(admin: Admin, top: int) -> None:
-    show, totals = admin.show, await fetch_accounts(admin)
+    show, totals = admin.show, await fetch_accounts(admin.board)
     size, free = read_database_size((await fetch_local_states(admin))[0]["directory"])
     message = N_("Database: {size}, of which {free} is free for reuse. The file does not shrink.")
     show.say(message, size=format_size(size), free=format_size(free))
@@ -35,7 +33,9 @@ async def storage(admin: Admin, top: int) -> None:
         items=totals.items,
     )
 
-    spaces = nlargest(top, await _fetch_spaces(admin), key=lambda each: (each.file_bytes, each.posts))
+    spaces = nlargest(
+        top, await admin.board.spaces(everything=True), key=lambda each: (each.file_bytes, each.posts)
+    )
     show.line("")
     admin.show.table(
         (N_("space"), N_("attachments"), N_("posts"), N_("archived")),
@@ -67,14 +67,3 @@ async def storage(admin: Admin, top: int) -> None:
     )
     for account in accounts:
         show.record(type="account", user=account.name, file_bytes=account.file_bytes)
-
-
-async def _fetch_spaces(admin: Admin) -> list[Space]:
-    spaces: list[Space] = []
-    while True:
-        query = ListSpaces(ReadLevel.LINEARIZABLE, everything=True, after=spaces[-1].name if spaces else None)
-        page = await send_request(admin, query)
-        assert isinstance(page, SpaceList)
-        spaces += page.spaces
-        if not page.more:
-            return spaces

@@ -1,8 +1,8 @@
 """The ``upgrade`` command, which shows the state of a rolling upgrade, and finishes a held one."""
 
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster
-from bulletin.cli.admin.command_runner import Admin, UnavailableError
-from bulletin.cli.admin.control_client import ask_leader
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import UnavailableError, ask_leader
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, has_mixed_builds, next_step
 from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import command

@@ -10,13 +10,9 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin import departures
+from bulletin.cli.admin.accounts import fetch_people_pages, fetch_user_page, fetch_user_settings
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import (
-    fetch_people_pages,
-    fetch_settings,
-    send_request,
-)
-from bulletin.cli.admin.links import issue_link
+from bulletin.cli.admin.links import print_link
 from bulletin.cli.admin.open_invitations import KEEP_INVITATIONS
 from bulletin.cli.admin.personal_data import export_user
 from bulletin.cli.guests import format_end, guest_fields, parse_last_day, say_when_access_ends
@@ -27,17 +23,15 @@ from bulletin.cli.output import format_time, name_list
 from bulletin.cli.parser import YES, Argument, Command, command, run_subcommand, subcommand
 from bulletin.cli.progress import Progress
 from bulletin.core.board import settings
-from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.operations.basics import Login, PasswordLogin
-from bulletin.core.operations.people import DeleteRecent, ShowAbout
-from bulletin.core.operations.people_replies import About, Person, PostsDeleted
-from bulletin.core.operations.replies import LoggedIn, Webhook, WebhookList
-from bulletin.core.operations.settings import SetSetting
-from bulletin.core.operations.table import ReadLevel
-from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
+from bulletin.core.operations.people import DeleteRecent
+from bulletin.core.operations.people_replies import Person
+from bulletin.core.operations.replies import Webhook
+from bulletin.core.operations.table import OPERATOR, ReadLevel
+from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.i18n import UserError
 from bulletin.runtime.option_types import DIRECTORY, FILE_NAME, FLAG, Option, OptionType, choice
 
@@ -67,7 +61,7 @@ async def _show(admin: Admin, name: str) -> None:
 
 async def _set(setting: str, admin: Admin, name: str, value: Value = None) -> None:
     await _fetch_user(admin, name)
-    await send_request(admin, SetSetting("", setting, "", name, value))
+    await admin.board.set(setting, value, which=name)
     await _show(admin, name)
 
 
@@ -77,7 +71,7 @@ async def _mute(
     if delete_recent:
         admin.require_unambiguous_board()
     if webhooks := await _webhooks_named(admin, name):
-        await send_request(admin, SetSetting("", settings.MUTED, "", name, seconds))
+        await admin.board.set(settings.MUTED, seconds, which=name)
         await _show_webhook_name(admin, name, webhooks)
     else:
         await _set(settings.MUTED, admin, name, seconds)
@@ -117,7 +111,8 @@ async def _remove_or_erase_listed(admin: Admin, action: str, names_from: str, **
 
 
 async def _export(admin: Admin, name: str, directory: Path) -> None:
-    await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
+    # An unknown name is refused before the directory is created.
+    await fetch_user_settings(admin.board, name)
     await export_user(admin, name, directory)
 
 
@@ -125,8 +120,7 @@ async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
     total = 0
     with Progress(admin.show.console) as progress:
         while True:
-            reply = await send_request(admin, DeleteRecent("", name, everything))
-            assert isinstance(reply, PostsDeleted)
+            reply = await admin.board.ask(DeleteRecent(OPERATOR, name, everything))
             if not (reply.count or reply.more):
                 break
             total += reply.count
@@ -147,7 +141,7 @@ async def _set_administrator(admin: Admin, name: str, no: str | None, *, keep_we
         await departures.dismiss_administrator(admin, name, keep_webhooks=keep_webhooks)
     else:
         await _require_password(admin, name)
-        await send_request(admin, SetSetting("", settings.ADMINISTRATOR, "", name, True))
+        await admin.board.set(settings.ADMINISTRATOR, True, which=name)
     await _show(admin, name)
 
 
@@ -157,14 +151,14 @@ async def _set_teacher(admin: Admin, name: str, no: str | None) -> None:
         await departures.warn_of_revoked_role(admin, name, administrator=False, teacher=True)
     else:
         await _require_password(admin, name)
-    await send_request(admin, SetSetting("", settings.MAY_INVITE, "", name, None if no else True))
+    await admin.board.set(settings.MAY_INVITE, None if no else True, which=name)
     admin.show.say(N_("{name} is not a teacher now.") if no else N_("{name} is a teacher now."), name=name)
     admin.show.record(user=name, teacher=not no)
 
 
 async def _issue_reset_link(admin: Admin, name: str) -> None:
     guest_until = (await _fetch_user(admin, name)).get("guest_until")
-    await issue_link(admin, LinkKind.RESET, user=name)
+    print_link(admin, await admin.board.create_reset_link(name))
     message = N_("Give this link only to {name}. It sets a new password once, and expires in a day.")
     admin.show.notice(message, name=name)
     admin.show.notice(N_("Once it is used, their bots stop until they get new tokens."))
@@ -180,16 +174,16 @@ def _say_guest_channels(admin: Admin, channels: Sequence[str]) -> None:
 
 
 async def _make_member(admin: Admin, name: str) -> None:
-    await send_request(admin, SetSetting("", settings.GUEST, "", name, None))
+    await admin.board.set(settings.GUEST, None, which=name)
     admin.show.say(N_("{name} is a member now, and can read all public channels."), name=name)
     admin.show.record(user=name, guest=False, guest_until=None)
 
 
 async def _make_guest(admin: Admin, name: str, new_end: float | None, **flags: bool) -> None:
-    if not (await fetch_settings(admin, name))[settings.GUEST]:
+    if not (await fetch_user_settings(admin.board, name))[settings.GUEST]:
         await departures.make_guest(admin, name, keep_invitations=flags["keep_invitations"])
     if new_end is not None:
-        await send_request(admin, SetSetting("", settings.GUEST_UNTIL, "", name, new_end or None))
+        await admin.board.set(settings.GUEST_UNTIL, new_end or None, which=name)
     user = await _fetch_user(admin, name)
     until = user.get("guest_until")
     admin.show.say(N_("{name} is a guest now, and reads only the channels with a role."), name=name)
@@ -201,10 +195,9 @@ async def _make_guest(admin: Admin, name: str, new_end: float | None, **flags: b
 async def _set_random_password(admin: Admin, name: str) -> None:
     await _fetch_user(admin, name)
     # Ask first, so that a failure leaves the password unchanged.
-    about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
-    assert isinstance(about, About)
+    about = await admin.board.about()
     password = new_secret()  # a new password logs out all devices
-    await send_request(admin, PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
+    await admin.board.ask(PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
     admin.show.say(N_("The new password of {name} is {password}"), name=name, password=password)
     admin.show.record(user=name, new_password=password)
     if about.has_mail:
@@ -219,8 +212,7 @@ async def _set_random_password(admin: Admin, name: str) -> None:
 
 
 async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
-    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", "", name))
-    assert isinstance(reply, WebhookList)
+    reply = await admin.board.ask(ListWebhooks(ReadLevel.LINEARIZABLE, author=name))
     return list(reply.webhooks)
 
 
@@ -234,9 +226,9 @@ async def _free(admin: Admin, name: str, *, yes: bool) -> None:
         await admin.warn_and_confirm(warning, yes=yes, name=name)
         for webhook in webhooks:
             if webhook.channel:
-                await send_request(admin, RevokeWebhook("", webhook.channel, webhook.id))
+                await admin.board.revoke_webhook(webhook.channel, webhook.id)
         if not all(webhook.channel for webhook in webhooks):  # An old webhook is one of the name's tokens.
-            await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
+            await admin.board.set(settings.PASSWORD, None, which=name)
         await _show_webhook_name(admin, name, webhooks)
         return
     await _fetch_user(admin, name)
@@ -244,7 +236,7 @@ async def _free(admin: Admin, name: str, *, yes: bool) -> None:
     await departures.warn_of_revoked_role(admin, name, administrator=True, teacher=True)
     warning = N_("Anybody will be able to take the name {name} and read its private messages.")
     await admin.warn_and_confirm(warning, yes=yes, name=name)
-    await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
+    await admin.board.set(settings.PASSWORD, None, which=name)
     await _show(admin, name)
 
 
@@ -255,14 +247,13 @@ async def _show_webhook_name(admin: Admin, name: str, webhooks: Iterable[Webhook
 
 async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
     """Create a token for a bot, whose password is set to a random value that is never shown."""
-    await send_request(admin, Login(name, careful=True))  # registers the name if it is new
+    await admin.board.ask(Login(name, careful=True))  # registers the name if it is new
     if (await _fetch_user(admin, name))["password"]:
         warning = N_("The current password and tokens of {name} will stop working.")
         await admin.warn_and_confirm(warning, yes=yes, name=name)
-    login = await send_request(
-        admin, PasswordLogin(name, None, new_secret(), device=DEVICE_NAME, days=TOKEN_DAYS_MAX)
+    login = await admin.board.ask(
+        PasswordLogin(name, None, new_secret(), device=DEVICE_NAME, days=TOKEN_DAYS_MAX)
     )
-    assert isinstance(login, LoggedIn)
     admin.show.result([login.token], user=name, token=login.token)
 
 
@@ -280,8 +271,8 @@ def _user_row(admin: Admin, person: Person, sso_only: Container[str] = ()) -> Us
 
 
 async def _fetch_user(admin: Admin, name: str) -> UserRow:
-    await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
-    (page,) = await fetch_people_pages(admin, name)
+    await fetch_user_settings(admin.board, name)  # suggests a similar name if this one is unknown
+    page = await fetch_user_page(admin.board, name)
     if not page.people:
         return await _webhook_row(admin, name)
     row = _user_row(admin, page.people[0], page.sso_only)
@@ -290,12 +281,12 @@ async def _fetch_user(admin: Admin, name: str) -> UserRow:
 
 async def _webhook_row(admin: Admin, name: str) -> UserRow:
     """Return the row for a name that belongs to webhooks, not to a person."""
-    muted_until = (await fetch_settings(admin))[settings.MUTED].get(name, 0.0)
+    muted_until = (await admin.board.settings(mine=True))[settings.MUTED].get(name, 0.0)
     return _user_row(admin, Person(name, "", False, False, False, muted_until))
 
 
 async def _list_users(admin: Admin) -> None:
-    pages = await fetch_people_pages(admin)
+    pages = await fetch_people_pages(admin.board)
     rows = (_user_row(admin, person, page.sso_only) for page in pages for person in page.people)
     users = [user for user in rows if user["password"] or user["muted_until"] or user["removed"]]
     if users:

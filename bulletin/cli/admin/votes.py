@@ -6,8 +6,8 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from bulletin.cli.admin.cluster_view import ServerRow
-from bulletin.cli.admin.command_runner import Admin, UnavailableError
-from bulletin.cli.admin.control_client import ask_leader
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import UnavailableError, ask_leader
 from bulletin.cli.admin.waiting import Wait
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES

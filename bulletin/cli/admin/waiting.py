@@ -4,7 +4,7 @@ from typing import Final
 
 from twisted.internet.task import deferLater
 
-from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.command_job import CommandJob
 from bulletin.core.errors import N_
 from bulletin.runtime.escape import escape_controls
 
@@ -21,7 +21,7 @@ class Wait:
     :param what: what is awaited, marked for translation.
     """
 
-    def __init__(self, admin: Admin, seconds: float, what: str) -> None:
+    def __init__(self, admin: CommandJob, seconds: float, what: str) -> None:
         self.seconds = seconds
         self._admin, self._what = admin, what
         self._began_at = admin.now().monotonic

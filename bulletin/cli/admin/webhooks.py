@@ -3,23 +3,20 @@
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import Argument, command, run_subcommand, subcommand
 from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
 from bulletin.core.operations.replies import WebhookList
 from bulletin.core.operations.table import ReadLevel
-from bulletin.core.operations.webhooks import ListWebhooks, RevokeWebhook
+from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.runtime.option_types import Option
 
 _CHANNEL: Final = Option("channel", TEXT, N_("only the webhooks of this channel"))
 
 
 async def _fetch(admin: Admin, channel: str | None) -> WebhookList:
-    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
-    assert isinstance(reply, WebhookList)
-    return reply
+    return await admin.board.ask(ListWebhooks(ReadLevel.LINEARIZABLE, channel=channel or ""))
 
 
 async def _list(admin: Admin, channel: str | None) -> None:
@@ -57,7 +54,7 @@ async def _revoke(admin: Admin, id_: str, channel: str | None) -> None:
     # decides.
     channels = [webhook.channel for webhook in reply.webhooks if webhook.id == id_] or [channel or ""]
     for webhook_channel in channels:
-        await send_request(admin, RevokeWebhook("", webhook_channel, id_))
+        await admin.board.revoke_webhook(webhook_channel, id_)
     admin.show.say(N_("The webhook was revoked. Its URL no longer works."))
     admin.show.record(revoked=id_)
 

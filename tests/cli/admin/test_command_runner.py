@@ -12,7 +12,8 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import votes
-from bulletin.cli.admin.command_runner import Admin, UnavailableError
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import UnavailableError
 from bulletin.cli.output import Console, Printer
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.core.store.errors import StoreError

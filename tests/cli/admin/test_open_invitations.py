@@ -5,7 +5,7 @@ import re
 import shlex
 
 from bulletin.cli.admin import open_invitations, removal_effects
-from bulletin.cli.admin.command_runner import UnavailableError
+from bulletin.cli.admin.control_client import UnavailableError
 from bulletin.core.server.reading import removal_queries
 from tests.cli.admin.case import AdminCase
 from tests.cli.answers import answer_with

@@ -13,7 +13,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import cluster_view, machines
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
-from bulletin.cli.admin.command_runner import UnavailableError
+from bulletin.cli.admin.control_client import UnavailableError
 from bulletin.cli.admin.health_check import check_roles
 from bulletin.cli.output import Console, Printer
 from bulletin.i18n import Language, UserError

@@ -11,8 +11,10 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli import foreground_job
 from bulletin.cli.admin import control_client, personal_data, sso
+from bulletin.cli.admin.control_connection import ControlConnection
 from bulletin.cli.admin.health_check import check_roles
 from bulletin.cli.admin.sso_secret_probe import probe_login
+from bulletin.client import Board
 from bulletin.core.errors import Reason
 from bulletin.monitoring import http_client
 from bulletin.monitoring.metrics import render_metrics
@@ -126,7 +128,7 @@ class SsoCommandTests(LeaderCommandCase):
 
         self.assertEqual(erase("a1\na2"), (1, []))
         self.assertEqual(erase("user,status\na1,graduated\nbia,active"), (1, []))
-        with mock.patch.object(personal_data, "fetch_posts", side_effect=CancelledError):
+        with mock.patch.object(personal_data, "ListUserPosts", side_effect=CancelledError):
             self.assertEqual(erase("Name;Login\nAna;a1")[0], 130)
         self.assertEqual(erase("a1")[1][-1], {"type": "erased", "users": ["ana"], "deleted": 0})
         self.assertEqual([each["user"] for each in self.admin("users", "--latest-space")[1]], ["a2", "bia"])
@@ -169,6 +171,7 @@ class SsoCommandTests(LeaderCommandCase):
 
     def diagnose(self, reports=()):
         admin = SimpleNamespace(now=lambda: self.cluster.now)
+        admin.board = Board(ControlConnection(admin), careful=False)
         return self.successResultOf(sso.diagnose_provider(admin, reports))
 
 

@@ -48,6 +48,12 @@ class AdminCommandTests(LeaderCommandCase):
             unknown = describe_entry(fields | {FIELDS[2]: "?"}, Language()).removesuffix("?")
             self.assertFalse(describe_entry(fields, Language()).startswith(unknown), entry)
 
+    def test_name_in_another_case_is_not_corrected(self):
+        for action in ("admin",), ("mute", "2h"), ("reset",):
+            self.assertEqual(self.admin("users", "BIA", *action)[0], 1)
+        _, (bia,) = self.admin("users", "bia")
+        self.assertEqual((bia["administrator"], bia["muted_until"]), (False, None))
+
     def test_muting_or_removing_a_user_can_delete_their_recent_posts(self):
         for action in (("mute", "2h"), ("remove",)):
             self.admin("users", "bia", "mute", "no")

@@ -13,8 +13,8 @@ from twisted.internet import reactor
 from twisted.logger import capturedLogs, formatEvent
 from twisted.trial.unittest import TestCase
 
-from bulletin.cli.admin.command_runner import UnavailableError
-from bulletin.cli.admin.control_client import NoServerError, ask_leader, fetch_local_states, send_request
+from bulletin.cli.admin.control_client import NoServerError, UnavailableError, ask_leader, fetch_local_states
+from bulletin.cli.admin.control_connection import ControlConnection
 from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
@@ -210,8 +210,8 @@ class ControlTests(TestCase):
         async def outcome_type():
             try:
                 return type(
-                    await send_request(
-                        admin, SetSetting(user="", what=TOPIC, channel="geral", value="x" * 500)
+                    await ControlConnection(admin).ask(
+                        SetSetting(user="", what=TOPIC, channel="geral", value="x" * 500)
                     )
                 )
             except UserError as error:
@@ -244,8 +244,8 @@ class ControlTests(TestCase):
         )
         self.listen(self.data, fake_server("alfa"))
         with self.assertRaises(UserError) as raised:
-            await send_request(
-                admin, SetSetting(user="", what=TOPIC, channel="geral", value="x" * REQUEST_BYTES_MAX)
+            await ControlConnection(admin).ask(
+                SetSetting(user="", what=TOPIC, channel="geral", value="x" * REQUEST_BYTES_MAX)
             )
         self.assertIn(Refusal(Code.TOO_LARGE).sentence("en"), Language().translate_error(raised.exception))
 

@@ -15,6 +15,7 @@ from bulletin.core.board.access.links import LinkKind
 from bulletin.core.errors import N_
 from bulletin.core.operations.people import CreateLink
 from bulletin.core.operations.people_replies import LinkCreated
+from bulletin.core.operations.table import OPERATOR
 from bulletin.i18n import UserError
 
 LINK_DAYS: Final = 14
@@ -23,7 +24,7 @@ LINK_DAYS: Final = 14
 async def write_links(admin: Admin, writer: Writer, names: list[str], page: str | None, path: Path) -> None:
     keys = {name: new_link_key() for name in names}
     created = await writer.require(
-        CreateLink("", LinkKind.RESET, key, name, LINK_DAYS) for name, key in keys.items()
+        CreateLink(OPERATOR, LinkKind.RESET, key, name, LINK_DAYS) for name, key in keys.items()
     )
     try:
         with _create_private(path) as file:

@@ -6,7 +6,6 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
 from bulletin.cli.admin.importer.names import lookalike_forms
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
@@ -18,7 +17,6 @@ from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.imports import ImportProgress, ListImports
 from bulletin.core.operations.people_replies import Person
-from bulletin.core.operations.replies import ChannelNames, WebhookList
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.i18n import UserError
@@ -148,17 +146,14 @@ def check_member_limit(plan: Plan) -> None:
 
 
 async def fetch_target(admin: Admin) -> Target:
-    people = {person.name: person for person in await fetch_people(admin)}
-    channels = await send_request(admin, ListChannels(_LEVEL))
-    webhooks = await send_request(admin, ListWebhooks(_LEVEL, "", ""))
-    assert isinstance(channels, ChannelNames)
-    assert isinstance(webhooks, WebhookList)
+    people = {person.name: person for person in await admin.board.people()}
+    channels = await admin.board.ask(ListChannels(_LEVEL))
+    webhooks = await admin.board.ask(ListWebhooks(_LEVEL))
     other_names = frozenset({*channels.titles.values(), *(webhook.name for webhook in webhooks.webhooks)})
-    return Target(await fetch_settings(admin), people, frozenset(channels.names), other_names)
+    return Target(await admin.board.settings(mine=True), people, frozenset(channels.names), other_names)
 
 
 async def with_progress(admin: Admin, target: Target, plan: Plan) -> Target:
     """Add what earlier imports have written. That needs the plan, which in turn needs the rest of the target."""
-    progress = await send_request(admin, ListImports(_LEVEL, plan.export))
-    assert isinstance(progress, ImportProgress)
+    progress = await admin.board.ask(ListImports(_LEVEL, plan.export))
     return attrs.evolve(target, progress=progress)

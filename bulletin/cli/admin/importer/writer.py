@@ -18,7 +18,7 @@ from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
 from bulletin.core.operations.imports import ImportChannel, ImportPost, ImportUser
 from bulletin.core.operations.replies import Result
 from bulletin.core.operations.settings import SetSetting
-from bulletin.core.operations.table import Write
+from bulletin.core.operations.table import OPERATOR, Write
 from bulletin.core.server.auth.passwords import SALT_BYTES, SCRYPT, verifier_of
 from bulletin.i18n import UserError
 from bulletin.runtime.media_types import guess_media_type
@@ -63,26 +63,28 @@ class Writer:
         # Display names come last, because one that looks like a later user's name would block that user.
         await self.require(
             (
-                SetSetting("", DISPLAY_NAME, "", author.name, author.display_name)
+                SetSetting(OPERATOR, DISPLAY_NAME, which=author.name, value=author.display_name)
                 for author in target.unclaimed_authors(plan)
                 if author.display_name and author.name not in named
             ),
             tolerated=Code.NAME_IN_USE,
         )
         if not all(map(target.is_finished, plan.channels)):  # Afterwards, somebody may have been restored.
-            await self.require(SetSetting("", BANNED, "", name, True) for name in sorted(self._inactive))
+            await self.require(
+                SetSetting(OPERATOR, BANNED, which=name, value=True) for name in sorted(self._inactive)
+            )
 
     async def _write_channel(self, channel: PlannedChannel) -> None:
         name, is_private, done = channel.name, self._plan.is_private, self._target.posts_done(channel)
         if done is None:
             create = ImportChannel(
-                "", name, channel.source, channel.posts, channel.topic, is_private, channel.is_archived
+                OPERATOR, name, channel.source, channel.posts, channel.topic, is_private, channel.is_archived
             )
             await self.require([create])
         if not done:
             readers = channel.authors if is_private else self._guests_in(channel)
             members = filter(self._target.can_be_member, sorted(readers - self._inactive))
-            await self.require(SetSetting("", ROLE, name, user, MEMBER) for user in members)
+            await self.require(SetSetting(OPERATOR, ROLE, name, user, MEMBER) for user in members)
         batch: list[Timed] = []
         length = 0
         for number, reply, post in self._plan.spool.posts(name, done or 0):
