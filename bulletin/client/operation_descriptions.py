@@ -16,6 +16,7 @@ from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.core.wire.fields import Field, Schema
 from bulletin.core.wire.publications import Published
 
+_DOCSTRING_START: Final = re.compile("^A request (for|to) ")
 _PARAMETER: Final = re.compile(r":param (\w+): (.*?)(?=:param |\Z)")
 _CODE_REFERENCE: Final = re.compile(
     r" \((see )?:\w+:`[^`]*`\)| :class:`[^`]*` describes the fields\.|:\w+:(?=`)"
@@ -35,7 +36,7 @@ def public_operations() -> list[Operation]:
 def summary_of(operation: Operation) -> str:
     """Return what an operation does, in the imperative."""
     text = operation.summary or documentation(operation.request, operation.fields)[0]
-    text = re.sub("^A request for ", "get ", text.removeprefix("A request to "))
+    text = _DOCSTRING_START.sub(lambda match: "get " if match[1] == "for" else "", text)
     text = re.sub(", or (to|for) ", ", or ", text)
     return text[:1].upper() + text[1:]
 

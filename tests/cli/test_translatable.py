@@ -44,6 +44,7 @@ DEVELOPER_CALLS = {
 }  # exception constructors and log calls, which are not translated
 DEVELOPER_CONSTANTS = {"NUMBER_AFTER_POST", "_EXPECTED", "_AMBIGUOUS", "_NEVER_IGNORED"}
 """The texts of the library's exceptions."""
+DOCSTRING_PATTERNS = {"_DOCSTRING_START", "_CODE_REFERENCE"}
 LOG_FRAGMENTS = {"private message"}
 
 
@@ -67,7 +68,7 @@ def untranslated_texts(node):
     match node:
         case ast.Expr(ast.Constant()) | ast.Assert():  # docstrings and assertions are for developers
             return
-        case ast.AnnAssign(ast.Name(name)) if name in DEVELOPER_CONSTANTS:
+        case ast.AnnAssign(ast.Name(name)) if name in DEVELOPER_CONSTANTS | DOCSTRING_PATTERNS:
             return
         case ast.Call() if name_of(node) in OUTPUT_CALLS:
             arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
