@@ -16,15 +16,16 @@ from bulletin.cli.output import (
     shown_name,
 )
 from bulletin.cli.parser import Argument, command, run_subcommand, subcommand
-from bulletin.cli.times import describe_time, read_time
+from bulletin.cli.times import describe_time, read_time, split_time
 from bulletin.client.api import Board
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.operations.later_replies import SavedItem, Scheduled, ScheduledPost
+from bulletin.core.operations.later_replies import Later, SavedItem, Scheduled, ScheduledPost
 from bulletin.core.wire.fields import to_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
 from bulletin.system.time_zone import local_zone
+from bulletin.transport.endpoints import quote_input
 
 SCHEDULED_NUMBER: Final = Argument(
     N_("NUMBER"), "number", OptionType(lambda text: integer(1, CLOCK_MAX).parse(text.removeprefix("#")))
@@ -44,24 +45,43 @@ def _weekly_zone() -> str:
     return zone
 
 
+def _with_text(confirmation: str, text: str | None) -> str:
+    return f"{confirmation} {quote_input(text)}" if text else confirmation
+
+
+def _rejoin_time(host: CommandContext, at: str, text: str | None) -> tuple[str, str | None]:
+    """Undo a shell's split of a time such as ``8:00 pm``. A text of several words was quoted, and stays."""
+    if not text or len(text.split()) > 1:
+        return at, text
+    at, rest = split_time(host, at, text)
+    return at, rest or None
+
+
 # Scheduled posts
 
 
 async def schedule(
-    host: CommandContext, send: Callable[..., Awaitable[Scheduled]], stream: str, at: str, *, weekly: bool
+    host: CommandContext,
+    send: Callable[..., Awaitable[Scheduled]],
+    stream: str,
+    at: str,
+    text: str,
+    *,
+    weekly: bool,
 ) -> None:
-    """Schedule a post, and print the time that was understood.
+    """Schedule a post, and print the time and the text that were understood.
 
     :param send: schedules it, given ``at`` and ``weekly``.
     """
     zone, board, show = _weekly_zone() if weekly else "", _board_of(host), host.show
     scheduled = await send(at=read_time(host, at), weekly=weekly)
-    show.say(
+    confirmation = show.translate(
         N_("Scheduled for {stream} as number {number}: {time}"),
         stream=board.spelled(stream),
         number=scheduled.number,
         time=describe_time(show, scheduled.at, zone),
     )
+    show.line(_with_text(confirmation, text))
     show.record(number=scheduled.number, at=scheduled.at)
 
 
@@ -110,6 +130,8 @@ async def edit_scheduled(
     """Change a scheduled post, and print it as it is now. Without a change, a stopped one resumes."""
     if weekly:
         _weekly_zone()
+    if at:
+        at, text = _rejoin_time(host, at, text)
     board, time = _board_of(host), read_time(host, at) if at else None
     before = await board.scheduled_post(number)
     await board.reschedule(number, text or "", at=time, weekly=weekly if weekly or once else None)
@@ -171,17 +193,20 @@ async def unschedule(host: CommandContext, number: int) -> None:
 )
 async def save(host: CommandContext, channel: str, seq: int, *, remove: bool = False) -> None:
     board = host.board
-    before = (await board.later()).saved if remove else ()
+    before = await board.later() if remove else Later((), ())
     await board.save(channel, seq, remove=remove)
     stream = board.spelled(channel)
     if not remove:
         message = N_("Saved #{seq} in {stream}.")
-    elif any((_stream_of(item), item.seq) == (stream, seq) for item in before):
+    elif any((_stream_of(item), item.seq) == (stream, seq) for item in before.saved):
         message = N_("Removed #{seq} in {stream} from your saved posts.")
     else:
         raise UserError(N_("You have not saved #{seq} in {stream}. Check the list."), seq=seq, stream=stream)
     host.show.say(message, seq=seq, stream=stream)
     host.show.record(seq=seq)
+    for post in before.scheduled:
+        if post.about and (_stream_of(post.about), post.about.seq) == (stream, seq):
+            show_as_notices(host.show, N_("Its reminder is cancelled too:"), [post])
 
 
 def _stream_of(item: SavedItem) -> str:
@@ -221,11 +246,16 @@ async def saved(host: CommandContext, **options: Any) -> None:
     needs_user=True,
 )
 async def remind(host: CommandContext, channel: str, seq: int, at: str, text: str | None) -> None:
+    await set_reminder(host, channel, seq, *_rejoin_time(host, at, text))
+
+
+async def set_reminder(host: CommandContext, channel: str, seq: int, at: str, text: str | None) -> None:
     reminder = await _board_of(host).remind(channel, seq, read_time(host, at), text or "")
-    host.show.say(
+    confirmation = host.show.translate(
         N_("You will be reminded of #{seq} in {stream}: {time}"),
         seq=seq,
         stream=host.board.spelled(channel),
         time=describe_time(host.show, reminder.at),
     )
+    host.show.line(_with_text(confirmation, text))
     host.show.record(number=reminder.number, at=reminder.at)

@@ -38,7 +38,7 @@ _POST_OPTIONS: Final = FILE, DESCRIPTION, REPLY, AT, WEEKLY, ID, RECEIPT
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     method = client.board.publish if options["at"] is None else client.board.publish_later
     post = partial(method, channel, text, reply=reply or 0)
-    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
+    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), text=text, **options)
     if _shows_warnings(client):
         await warn_about_mentions(client.board, client.show, channel, text)
 
@@ -47,7 +47,7 @@ async def publish(client: CommandRunner, channel: str, text: str, reply: int | N
 async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
     method = client.board.send if options["at"] is None else client.board.send_later
     post = partial(method, user, text, reply=reply or 0)
-    await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
+    await _post(client, post, user, N_("Sent to {stream} as #{seq}."), text=text, **options)
     await _warn_about_privacy(client, user)
 
 
@@ -94,6 +94,7 @@ async def _post(
     description: Sequence[str] | None = None,
     at: str | None = None,
     weekly: bool = False,
+    text: str = "",
 ) -> None:
     if description:
         if len(description) != len(file or ()):
@@ -109,6 +110,7 @@ async def _post(
             lambda **when: client.post(partial(post, **when), id, file or ()),
             stream,
             at,
+            text,
             weekly=weekly,
         )
         return

@@ -182,6 +182,15 @@ class CommandTests(ConversationTestCase):
         self.pass_board_time(3600)
         self.assertRegex(self.values("message", "ana", "inbox")[0], "^Estudar\n.*#geral/1$")
 
+    def test_pm_that_a_shell_has_split_off_is_no_text_and_unsaving_prints_the_reminder(self):
+        self.run_as("ana", "publish geral prova")
+        [number] = self.values("number", "ana", "remind geral 1 8:00 'Monday exam'")
+        [post] = self.records("ana", f"scheduled edit {number} --at 8:00 pm")
+        self.assertEqual((datetime.fromtimestamp(post["at"]).hour, post["message"][:11]), (20, "Monday exam"))
+        self.run_as("ana", "remind geral 1 8:00 tomorrow", status=2)
+        self.run_as("ana", "save --remove geral 1")
+        self.assertIn("Monday exam", "".join(self.screen.stderr_lines))
+
     def test_closed_poll_takes_no_vote(self):
         self.run_as("bia", "poll geral Onde? sala pátio")
         self.run_as("caio", "close-poll geral 1", status=1)
@@ -224,6 +233,7 @@ class SessionTests(SessionTestCase):
         self.assertEqual({datetime.fromtimestamp(post["at"]).hour for post in waiting}, {20})
         texts = [post["message"] for post in waiting]
         self.assertEqual((texts[:2], texts[2].count("\n"), texts[3]), (["Dinner", "Supper"], 0, "Call"))
+        self.assertIn("Dinner", "".join(self.lines))
 
     def test_saving_and_closing_a_poll(self):
         self.board.do("message", **self.bia, dst="ana", message="oi")

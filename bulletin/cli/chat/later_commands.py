@@ -27,7 +27,9 @@ async def post_later(
         raise UserError(N_("Type it like this: {usage}"), usage=usage)
     stream = partner or session.outbox.require_channel()
     send = session.board.send_later if partner else session.board.publish_later
-    await later.schedule(session, partial(send, stream, text, reply=seq or 0), stream, at, weekly=weekly)
+    await later.schedule(
+        session, partial(send, stream, text, reply=seq or 0), stream, at, text, weekly=weekly
+    )
 
 
 @command("semanal", "weekly", N_("post at TIME, and then every week"), POST, TIME, TEXT)
@@ -89,7 +91,7 @@ async def unsave(session: Session, seq: int, partner: str = "") -> None:
 async def remind(session: Session, seq: int | None, at: str, text: str | None, partner: str = "") -> None:
     at, text = split_time(session, at, text or "")
     if seq is not None:
-        await later.remind(session, await _place(session, seq, partner), seq, at, text)
+        await later.set_reminder(session, await _place(session, seq, partner), seq, at, text)
     elif text:
         await post_later(session, None, at, text, session.board.user)
     else:
