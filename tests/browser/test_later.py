@@ -374,6 +374,9 @@ class LaterTests(BrowserCase):
         self.confirm(ana)
         reply = self.act("ana", "history", channel="ajuda")["messages"][-1]
         self.assertRegex(reply["message"], r"^I will ask Caio\nplan.txt \S+$")
+        self.assertEqual(
+            [post["seq"] for post in self.act("ana", "unanswered", channel="ajuda")["messages"]], [1]
+        )
 
     def test_leaving_a_group_warns_of_its_waiting_posts(self):
         self.page.write("login", user="caio", password=PASSWORD)

@@ -75,6 +75,7 @@ class SavePost(Write[Amended]):
     """A request to save a post in ``channel``, or a private message to ``dst``.
 
     :param removes: whether to remove it from the saved posts instead, with its reminder.
+    :param number: that of the saved item to remove. Messages to erased people can have the same ``seq``.
     """
 
     user: Annotated[str, USER]
@@ -82,10 +83,15 @@ class SavePost(Write[Amended]):
     receiver: Annotated[str, _RECEIVER]
     seq: Annotated[int, SEQ]
     removes: Annotated[bool, Field("remover remove", is_true, default=False)] = False
+    number: Annotated[int, number_field("numero number", 0, CLOCK_MAX, 0)] = 0
+
+    def first_level(self) -> int:
+        return 27 if self.number else self.operation.first_level
 
     def draft(self) -> Draft:
         rule = saved_posts.UNSAVE if self.removes else saved_posts.SAVE
-        return rule.draft(self.channel or self.receiver, saved_posts.SavedPost(not self.channel, self.seq))
+        saved = saved_posts.SavedPost(not self.channel, self.seq, number=self.number)
+        return rule.draft(self.channel or self.receiver, saved)
 
 
 @operation(
@@ -134,6 +140,7 @@ class SchedulePost(WriteWithFiles[Scheduled]):
     :param is_weekly: whether to repeat it every week, at the same wall time in ``time_zone``.
     :param language: the language of the note that says why it was not sent.
     :param is_anonymous: is refused, so that an anonymous question never appears under its author's name.
+    :param keeps_waiting: whether a reply is followed by ``keep_waiting``, unless its question is resolved by then.
     """
 
     user: Annotated[str, USER]
@@ -147,11 +154,17 @@ class SchedulePost(WriteWithFiles[Scheduled]):
     files: Annotated[tuple[Attachment, ...], FILES] = ()
     language: Annotated[str, _LANGUAGE] = ""
     is_anonymous: Annotated[bool, Field("anonima anonymous", is_true, default=False)] = False
+    keeps_waiting: Annotated[bool, Field("em_espera keep_waiting", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 27 if self.keeps_waiting else self.operation.first_level
 
     def draft(self) -> Draft:
         weekly = wall_time_of(self.at, self.time_zone) if self.is_weekly else ""
         files = tuple(file.entry() for file in self.files)
-        new = scheduling.NewWaitingPost(not self.channel, self.at, weekly, self.language, self.reply, files)
+        new = scheduling.NewWaitingPost(
+            not self.channel, self.at, weekly, self.language, self.reply, files, self.keeps_waiting
+        )
         return scheduling.SCHEDULE.draft(self.channel or self.receiver, new, self.message)
 
     def names(self) -> Sequence[NameUse]:

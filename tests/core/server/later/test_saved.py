@@ -46,6 +46,19 @@ class SavedTests(LaterCase):
         self.done("save", **self.ana, dst=ERASED_NAME, seq=1, remove=True)
         self.assertEqual(self.saved(self.ana), [])
 
+    def test_one_of_two_messages_to_erased_people_is_removed_by_its_number(self):
+        for name in "bia", "caio":
+            self.token(name)
+            self.done("remind", **self.ana, dst=name, seq=self.say(f"oi {name}", dst=name), at=self.now + DAY)
+            while self.administer("erase_user", which=name).get("more"):
+                pass
+        removal = self.ana | {"dst": ERASED_NAME, "seq": 1, "remove": True}
+        self.assertEqual(self.reason("save", **removal), "salva_ambigua")
+        earlier = self.done("later", **self.ana)["saved"][1]["number"]
+        for _ in range(2):
+            self.done("save", **removal, number=earlier)
+            self.assertEqual((self.saved(self.ana), len(self.waiting(self.ana))), ([(1, "oi caio")], 1))
+
     def test_editing_a_reminders_note_keeps_its_link_once(self):
         post = HERE | {"seq": self.say("prova")}
         number = self.done("remind", **self.bia, **post, at=self.now + HOUR, message="Ler")["number"]

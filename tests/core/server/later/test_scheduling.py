@@ -265,6 +265,42 @@ class IntruderTests(LaterCase):
         self.assertEqual(self.posts(), ["spam", "aviso"])
 
 
+class KeepWaitingTests(LaterCase):
+    """``bia`` has asked a question, which ``ana`` is to answer."""
+
+    def setUp(self):
+        super().setUp()
+        self.change("fios", **HERE)
+        self.done("publish", **self.bia, **HERE, message="Quando?")
+
+    def queue(self):
+        return [post["seq"] for post in self.done("unanswered", **self.ana, **HERE)["messages"]]
+
+    def test_reply_keeps_its_question_waiting_however_it_is_sent(self):
+        number = self.schedule(self.ana, "Vou ver", reply=1, keep_waiting=True)
+        self.done("reschedule", **self.ana, number=number, message="Vou perguntar")
+        self.assertTrue(self.waiting(self.ana)[0]["keep_waiting"])
+        self.skip_to(self.now + HOUR)
+        self.assertEqual((self.posts()[-1], self.queue()), ("Vou perguntar", [1]))
+        for keeps, queue in (True, [1]), (False, []):
+            number = self.schedule(self.ana, reply=2, keep_waiting=keeps)
+            self.done("send_scheduled", **self.ana, number=number)
+            self.assertEqual(self.queue(), queue)
+
+    def test_asker_returns_the_question_to_the_queue_and_a_bystander_does_not(self):
+        self.done("publish", **self.ana, **HERE, message="Amanhã", reply=1)
+        for user, queue in ({"user": "caio", "token": self.token("caio")}, []), (self.bia, [1]):
+            self.schedule(user, "A que horas?", after=60, reply=2, keep_waiting=True)
+            self.skip_to(self.now + 60)
+            self.assertEqual(self.queue(), queue)
+
+    def test_question_that_was_resolved_meanwhile_stays_so(self):
+        self.schedule(self.ana, "Vou ver", reply=1, keep_waiting=True)
+        self.done("resolve", **self.bia, **HERE, seq=1)
+        self.skip_to(self.now + HOUR)
+        self.assertEqual((self.posts()[-1], self.queue()), ("Vou ver", []))
+
+
 class FileTests(LaterCase):
     def test_only_its_author_opens_a_waiting_file_and_only_until_she_removes_it(self):
         self.done("upload", **self.bia, file=PLAN, size=3, part=1, data="YWJj")

@@ -713,6 +713,7 @@ declare namespace Requests {
     & May<'receptor' | 'dst' | 'to', string>
     & Must<'seq', number>
     & May<'remover' | 'remove', boolean>
+    & May<'numero' | 'number', number>
     & May<'id', string>;
   type Saved =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -731,6 +732,7 @@ declare namespace Requests {
     & May<'arquivos' | 'files', Attachment[]>
     & May<'idioma' | 'language', string>
     & May<'anonima' | 'anonymous', boolean>
+    & May<'em_espera' | 'keep_waiting', boolean>
     & May<'id', string>;
   type Search =
     & May<'leitura', 'linearizavel' | 'local'>

@@ -50,10 +50,13 @@ export function askToSchedule(source) {
     if (!time.node.isConnected) return; // the user has closed the dialog during an upload
     if (!draft.files.every((file) => file.uploadFor(draft)?.about.id)) throw refusal('filesNotReady');
     const { text, reply, files = [], uploads: keys = [], isAnonymous } = toEntry(draft, { place, user });
+    // Level 26 refuses the choice. An asker has made none, since waiting is the default of their follow-ups.
+    const mayAsk = board.supports('LATER_KEEPS_WAITING') || !(root && board.isOwn(root));
     const message = withLines(root && !draft.answered ? keepingTypedMention(text, root, user) : text, files);
     await writeOnce('schedule', {
       user, [name[0] === '#' ? 'channel' : 'dst']: name.slice(1), message, reply, language, ...when,
       ...(files.length && { files }), anonymous: isAnonymous,
+      ...(draft.outcome === 'waiting' && mayAsk && { keep_waiting: true }),
     });
     for (const key of keys) uploads.forget(key);
     clear(source, draft, BLANK);

@@ -21,7 +21,7 @@ import { say } from './sentences.js';
 export class LiveList {
   list = element('ol', { className: 'previews later-list' });
   #status = element('p', { className: 'muted', role: 'status' });
-  #retry = element('button', { type: 'button', className: 'plain more', name: 'retry', hidden: true }, say('retry'));
+  #retry = element('button', { type: 'button', name: 'retry', hidden: true }, say('retry'));
   /** The stable place for the focus, since each row's buttons can go. */
   body = element('div', { className: 'later-body', tabIndex: -1 }, this.list, this.#status, this.#retry);
   /** Why the last read has failed. */

@@ -94,10 +94,11 @@ class SavedList {
   #change = async (item, remove) => {
     const { board } = this;
     const target = { user: board.user, ...targetOf(item) };
+    const needsNumber = board.isErased(destinationOf(item)) && board.supports('UNSAVE_BY_NUMBER');
     const reminder = !remove && reminderOf(board, item);
     const request = reminder
       ? write('remind', { ...target, ...restoring(reminder) })
-      : write('save', { ...target, remove });
+      : write('save', { ...target, remove, ...(needsNumber && { number: item.number }) });
     this.#problem = await request.then(() => '', reason);
     this.#draw();
   };
