@@ -52,8 +52,8 @@ def stored_keys(cls: type) -> dict[str, SettingRule]:
     """Return the stored settings that a reply has next to the keys that ``cls`` declares."""
     return {
         name: rule
-        for name, rule in RULES.items()
-        if rule.scope in SCOPES.get(cls, ()) and rule.reader is not Reader.NOBODY
+        for name, rule in (RULES.items() if cls in SCOPES else ())
+        if rule.scope in SCOPES[cls] and rule.reader is not Reader.NOBODY
     }
 
 

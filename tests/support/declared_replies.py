@@ -19,13 +19,14 @@ _ADDRESS_OF_POST = {"type", "topic", "user", "channel", "canal", "src", "from", 
 @cache
 def _keys(cls: Any) -> dict[str, Any]:
     if is_typeddict(cls):
-        return dict.fromkeys(stored_keys(cls), Any) | declared_keys(cls)
+        return declared_keys(cls)
     names = {name for _, field in fields_of(cls) for name in field.names}
     return dict.fromkeys(names | (_ADDRESS_OF_POST if cls is Published else set()), Any)
 
 
 def _check_map(value: dict[str, Any], classes: tuple[Any, ...], path: str) -> None:
-    keys = {key: kind for cls in classes for key, kind in _keys(cls).items()}
+    keys = dict.fromkeys(stored_keys(classes[0]), Any)  # Not cached, since tests declare settings.
+    keys |= {key: kind for cls in classes for key, kind in _keys(cls).items()}
     names = " or ".join(cls.__name__ for cls in classes)
     assert value.keys() <= keys.keys(), f"{path} has {sorted(value.keys() - keys)}. Declare that in {names}."
     required = getattr(classes[0], "__required_keys__", set())
