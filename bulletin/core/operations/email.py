@@ -6,7 +6,7 @@ from typing import Annotated, Final
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.email_addresses import ADDRESS_LENGTH_MAX, normalize_address
-from bulletin.core.languages import ENGLISH, PORTUGUESE, primary_subtag
+from bulletin.core.languages import ENGLISH, primary_subtag
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import Noted, Reply
 from bulletin.core.operations.request_fields import OPTIONAL_USER, is_true
@@ -24,8 +24,6 @@ def _address(raw: object, field: str) -> str:
 def _language_of(tag: str) -> str | None:
     """Return a tag's language, even an unknown one. A server without its catalogue sends English mails."""
     code = primary_subtag(tag)
-    if code.startswith((ENGLISH, PORTUGUESE)):  # For compatibility, "English" and "ptBR" count too.
-        return code[:2]
     return code if re.fullmatch("[a-z]{2,3}", code) else None
 
 

@@ -157,7 +157,7 @@ class MeaningTests(WebTestCase):
             ("set", {"setting": "display_name", "value": "Ana", "channel": "geral"}, ["channel"]),
             ("search", {"text": "oi", "time_zone": "Brasília", "utc_offset": -180}, ["time_zone"]),
             ("create_space", {"space": "7a", "language": "qq"}, ["language"]),
-            ("create_space", {"space": "7b", "language": "English"}, None),
+            ("create_space", {"space": "7b", "language": "en-GB"}, None),
         ):
             self.assertEqual(self.form(operation, **fields).get("ignored"), ignored, fields)
 

@@ -100,9 +100,9 @@ class AddressTests(MailCase):
         claims = {"email": "user@school.invalid", "email_verified": True}
         self.assertEqual(self.email(self.join("1", "user", claims, language="es"))["idioma"], "es")
 
-    def test_a_language_that_is_no_tag_is_known_by_its_first_letters(self):
+    def test_a_language_that_is_no_tag_means_english(self):
         self.add_address(self.ana, ANA)
-        for language, stored in ("ptBR", "pt"), ("English", "en"), ("PTB", "pt"), ("Estonian", "en"):
+        for language, stored in ("pt_BR", "pt"), ("ptBR", "en"), ("es", "es"), ("Estonian", "en"):
             self.done("email_options", token=self.ana, language=language)
             self.assertEqual(self.email(self.ana)["idioma"], stored, language)
 
