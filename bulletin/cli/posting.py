@@ -5,6 +5,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+import attrs
+
 from bulletin import invocation
 from bulletin.cli.anonymity import refuse_in_own_anonymous_thread
 from bulletin.cli.arguments import (
@@ -31,7 +33,15 @@ from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import FLAG, Option
 from bulletin.system import SYSTEM
 
-_POST_OPTIONS: Final = FILE, DESCRIPTION, REPLY, AT, WEEKLY, ID, RECEIPT
+_POST_OPTIONS: Final = (
+    FILE,
+    DESCRIPTION,
+    REPLY,
+    attrs.evolve(AT, excludes=("receipt",)),
+    attrs.evolve(WEEKLY, needs="at"),
+    ID,
+    RECEIPT,
+)
 
 
 @command("post", "", CHANNEL, POST_TEXT, options=_POST_OPTIONS, needs_user=True)
@@ -101,8 +111,6 @@ async def _post(
             raise UsageError(N_('give one --description for each --file, or "" for a file without one'))
         post = partial(post, descriptions=description)
     if at is not None:
-        if receipt:
-            raise UsageError(N_("a scheduled post has no receipt yet. Remove --receipt"))
         from bulletin.cli.later import schedule  # noqa: PLC0415 - an ordinary post must start quickly
 
         await schedule(
@@ -114,8 +122,6 @@ async def _post(
             weekly=weekly,
         )
         return
-    if weekly:
-        raise UsageError(N_("--weekly needs --at, with the time of the first post"))
     posted = await client.post(post, id, file or ())
     client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
 
