@@ -79,9 +79,10 @@ def _describe(show: Printer, found: Consequences, dropped_guests: Collection[str
         )
     elif found.deletes:
         yield show.translate(N_("Older posts will be permanently deleted, with their files."))
-    for template, guests in (
+    for template, users in (
+        (N_("These people have joined the channel, and will keep it: {names}."), found.staying_members),
         (N_("These guests will see the names of all members: {names}."), found.exposed_to_guests),
         (N_("These guests will lose access: {names}."), dropped_guests),
     ):
-        if guests:
-            yield show.translate(template, names=", ".join(map(shown_name, guests)))
+        if users:
+            yield show.translate(template, names=", ".join(map(shown_name, users)))

@@ -8,10 +8,11 @@ from bulletin.cli.guests import guest_fields, guest_status
 from bulletin.cli.output import CommandContext
 from bulletin.cli.parser import Argument, command
 from bulletin.client.conversations import GROUPS
-from bulletin.core.board.attention import NEW_THREADS
+from bulletin.core.board.attention import NEW_THREADS, OUTSIDE
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     DISPLAY_NAME,
+    FOR_EVERYBODY,
     MUTED_CONVERSATION,
     NOTIFY,
     NOTIFY_ALL,
@@ -31,6 +32,7 @@ LEVEL_NAMES: Final = {NOTIFY_ALL: "all", NOTIFY_MENTIONS: "mentions", NOTIFY_NON
 
 _LEVEL_DESCRIPTIONS: Final = {
     NEW_THREADS: N_("You are notified of mentions and new threads in {channel}, because you moderate it."),
+    OUTSIDE: N_("You have not joined {channel}, so only mentions of your name and replies notify you."),
     NOTIFY_ALL: N_("all: you are notified of every post in {channel}."),
     NOTIFY_MENTIONS: N_("mentions: you are notified of mentions and replies in {channel}."),
     NOTIFY_NONE: N_("none: {channel} is muted."),
@@ -56,7 +58,17 @@ def notification_levels(settings: Mapping[str, Any]) -> dict[str, str]:
     notifying = (*settings.get(ANNOUNCEMENTS, ()), *settings.get(GROUPS, ()))
     moderated = dict.fromkeys(settings.get("fios_moderados", ()), NEW_THREADS)
     muted = dict.fromkeys(settings.get(MUTED_CONVERSATION, ()), NOTIFY_NONE)
-    return muted | moderated | dict.fromkeys(notifying, NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
+    chosen = dict(settings.get(NOTIFY, {}))
+    outside = [name for name in _unjoined_channels(settings) if chosen.get(name) in (None, NOTIFY_NONE)]
+    return muted | moderated | dict.fromkeys(notifying, NOTIFY_ALL) | chosen | dict.fromkeys(outside, OUTSIDE)
+
+
+def _unjoined_channels(settings: Mapping[str, Any]) -> set[str]:
+    if "aderidos" not in settings:
+        return set()
+    return set(settings["canais"]).difference(
+        settings["privados"], settings["aderidos"], settings[FOR_EVERYBODY]
+    )
 
 
 def with_display_name(user: str, display_name: str) -> str:
@@ -90,7 +102,7 @@ async def notify(host: CommandContext, channel: str, level: str | None) -> None:
     else:
         await host.board.set_notifications(channel, level)
     host.show.say(_LEVEL_DESCRIPTIONS[level], channel=channel)
-    host.show.record(channel=channel, level=LEVEL_NAMES[NOTIFY_MENTIONS if level == NEW_THREADS else level])
+    host.show.record(channel=channel, level=LEVEL_NAMES.get(level, LEVEL_NAMES[NOTIFY_MENTIONS]))
 
 
 async def notify_of_messages(host: CommandContext, user: str, level: str | None) -> None:

@@ -8,8 +8,9 @@ from bulletin.cli.members import channel_label
 from bulletin.cli.moderation import disclose_receipts
 from bulletin.cli.output import CommandContext, name_list
 from bulletin.cli.parser import command
+from bulletin.cli.profile import notification_levels
 from bulletin.client.conversations import GROUPS
-from bulletin.core.board.settings import NOTIFY, NOTIFY_NONE
+from bulletin.core.board.settings import NOTIFY_NONE
 from bulletin.core.errors import N_
 from bulletin.core.operations.channel_replies import Unread
 from bulletin.core.wire.fields import to_fields
@@ -91,7 +92,8 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
     counted, settings = await board.unread_state(), await board.settings(mine=True)
     states = [each for each in counted.conversations or () if each.count and not each.private]
     if channel is None:
-        states = [each for each in states if settings.get(NOTIFY, {}).get(each.name) != NOTIFY_NONE]
+        levels = notification_levels(settings)
+        states = [each for each in states if levels.get(each.name) != NOTIFY_NONE]
     else:
         states = [each for each in states if each.name == board.spelled(channel)]
     for state in sorted(states, key=lambda each: not each.mentions):

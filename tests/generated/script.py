@@ -377,6 +377,20 @@ def closing_a_channel(board):
 
 
 @scene
+def joining_channels(board):
+    board.do("ana", "channel", channel="almoco")
+    board.do("ana", "publish", channel="almoco", message="@bia vamos?")
+    board.set("root", "para_todos", channel="geral")
+    board.set("root", "adesao")
+    board.set("root", "politica", "convite")
+    board.do("bia", "public_channels")
+    board.do("bia", "set_roles", space="almoco", members=["bia", "caio"])
+    board.check()
+    board.set("bia", "papel", None, channel="almoco", which="bia")
+    board.set("root", "politica", "aberto")
+
+
+@scene
 def trash(board):
     board.do("ana", "trash", channel="forum")
     board.do("ana", "list_trash")

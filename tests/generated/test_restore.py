@@ -78,6 +78,36 @@ class RestoreCase(SynchronousTestCase):
         self.assertEqual(found, expected)
 
 
+class JoiningTests(RestoreCase):
+    """Bia and Caio have joined Ana's public channel "almoco"."""
+
+    def setUp(self):
+        super().setUp()
+        self.set("root", "politica", "convite")
+        self.set("root", "adesao")
+        self.do("ana", "channel", channel="almoco")
+        self.do("bia", "set_roles", space="almoco", members=["bia", "caio"])
+        self.back_up()
+
+    def members(self, restored):
+        return sorted(restored.settings.get_all(ROLE, "almoco"))
+
+    def test_channel_that_became_private_has_only_those_who_stayed(self):
+        self.set("bia", "papel", None, channel="almoco", which="bia")
+        self.set("ana", "privado", channel="almoco")
+        self.assertEqual(self.members(self.restore()), ["ana", "caio"])
+
+    def test_joining_stays_off(self):
+        self.set("root", "adesao", None)
+        self.assertEqual(self.restore().settings.channels.joinable, set())
+
+    def test_new_guest_gets_no_joined_channel_that_is_deleted_or_brought_back(self):
+        self.set("root", "visitante", which="caio")
+        self.assertEqual(self.members(self.bring_back("almoco")), ["ana", "bia"])
+        self.set("ana", "removido", channel="almoco")
+        self.assertEqual(self.members(self.restore()), ["ana", "bia"])
+
+
 class PeopleTests(RestoreCase):
     def test_later_posts_and_grants_are_lost_and_nothing_else_changes(self):
         self.back_up()

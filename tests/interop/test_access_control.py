@@ -232,6 +232,7 @@ class AccessControlTests(BoardTestCase):
             "check_webhook": ({"channel": public, "key": key},),
             "links": ({},),
             "teachers": ({},),
+            "public_channels": ({},),
             "accept_invitation": ({"user": caio, "key": key},),
             "revoke_link": ({"link": "0" * 32},),
             "check_link": ({"key": key},),

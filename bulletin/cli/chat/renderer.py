@@ -24,7 +24,7 @@ from bulletin.cli.output import (
 from bulletin.cli.profile import with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
-from bulletin.core.board.attention import UNFOLLOWED, Viewer, is_reminder
+from bulletin.core.board.attention import OUTSIDE, UNFOLLOWED, Viewer, is_reminder
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
 from bulletin.core.clocks import Instant
@@ -420,6 +420,7 @@ class Renderer(Printer):
         if post.user == self.user or post.kind is StreamKind.INBOX:
             return post.user != self.user or is_reminder(post)
         users, everyone = self._mentions(post)
+        everyone = everyone and self.notification_levels.get(post.stream) != OUTSIDE
         return (everyone or self.user in users) and not self._viewer(post).ignores(post.user, post.stream)
 
     def _mentions(self, post: Published) -> tuple[Container[str], bool]:

@@ -29,6 +29,12 @@ UNFOLLOWED: Final = 0
 NEW_THREADS: Final = "fios"
 """The default notification level of a threaded channel's moderators. It is never stored."""
 
+OUTSIDE: Final = "fora"
+"""The notification level in a joinable channel that the user is not in. It is never stored.
+
+It is like ``NOTIFY_MENTIONS``, except that a mention of everyone doesn't include the user.
+"""
+
 
 class Address(Enum):
     """How a post addresses a user."""
@@ -138,11 +144,15 @@ class Viewer:
             or (level == NEW_THREADS and not is_reply)
         )
 
-    def is_addressed_by(self, post: Post, replied_to: str, follows_after: int | None) -> bool:
+    def is_addressed_by(
+        self, post: Post, replied_to: str, follows_after: int | None, *, is_outside: bool = False
+    ) -> bool:
         """Return whether a post is for the user. Private messages are counted separately, so they are not."""
         if post.deleted or post.imported or post.kind is StreamKind.INBOX or self.wrote(post):
             return False
-        mentions_all = post.may_mention_all and post.seq > self.arrivals.get(post.stream, 0)
+        mentions_all = (
+            post.may_mention_all and not is_outside and post.seq > self.arrivals.get(post.stream, 0)
+        )
         address = address_of(self.name, post.mentions or (), mentions_all, replied_to)
         return self.is_addressed(post.user, post.stream, post.seq, address, follows_after, post.position)
 
@@ -163,7 +173,7 @@ class Viewer:
         if self.ignores(post.user, post.stream):
             # An announcement is shown and unread. It can't notify, since anybody may own such a channel.
             return 0 if is_announcement else FROM_BLOCKED
-        is_addressed = self.is_addressed_by(post, replied_to, follows_after)
+        is_addressed = self.is_addressed_by(post, replied_to, follows_after, is_outside=level == OUTSIDE)
         is_notified = self.is_notified(
             level, is_addressed=is_addressed, is_reply=bool(post.reply), follows_after=follows_after
         )

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, Final
 
 from bulletin.core.board.access.contact import allows_conversation, channel_obstacle, has_teacher_rights
+from bulletin.core.board.access.joinable import is_own_join
 from bulletin.core.board.access.permissions import rank_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.change_rules import SettingChange
@@ -126,7 +127,8 @@ def _check_roles(board: BoardState, actor: Actor, channel: str, roles: Iterable[
 
 
 def _check_roster(board: BoardState, actor: Actor, command: Command, change: spaces.RosterChange) -> None:
-    _check_roles(board, actor, command.target, change.roles)
+    if not is_own_join(board.settings, actor, command.target, dict(change.roles)):
+        _check_roles(board, actor, command.target, change.roles)
 
 
 def _check_setting(board: BoardState, actor: Actor, _command: Command, change: SettingChange) -> None:

@@ -129,10 +129,15 @@ class Purge(NamedTuple):
 
 
 class Arrival(NamedTuple):
-    """A channel's last post when a user got access, and the generation of their read position then."""
+    """A channel's last post when a user got access, and the generation of their read position then.
+
+    :param keeps_mentions: True if the user has joined a channel that they could read before. The earlier posts
+        for them then stay unread, since one of those may be why they were added.
+    """
 
     seq: int = 0
     generation: int = 0
+    keeps_mentions: bool | None = None
 
 
 class ImportedChannel(NamedTuple):

@@ -271,6 +271,16 @@ MEMBERS_PIN_AND_CALL: Final = declare("fixar_e_chamar members_pin_and_call", Sco
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.IF_BOTH)
 """Everybody may pin posts and use ``@all`` in public channels, except those for announcements."""
 
+JOINING: Final = declare("adesao joining", Scope.BOARD, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.IF_BOTH,
+    first_level=27)
+"""People join the public channels that they care about; see :mod:`bulletin.core.board.access.joinable`."""
+
+JOINING_USED: Final = declare("adesao_usada", Scope.BOARD, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.EITHER,
+    first_level=27)
+"""`JOINING` has been on, so a role in a public channel may be one that no owner has approved."""
+
 INVITE: Final = declare("convite invite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True, merge=Merge.IF_SAME)
 """The hash of the code that a new account needs."""
@@ -473,7 +483,7 @@ BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, internal(in
 ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, record(Arrival),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.KEY, export=False)])
-"""The user's latest `Arrival` in a channel that had posts, and that they could not read before."""
+"""The user's latest `Arrival` in a channel that had posts, and that they could not read or had not joined."""
 
 RECEIPTS_FROM: Final = declare("vistos_desde read_receipts_from", Scope.CHANNEL, Key.NONE, count(),
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, merge=Merge.BACKUP,
@@ -508,6 +518,11 @@ ANNOUNCEMENTS: Final = declare("anuncios announcements", Scope.CHANNEL, Key.NONE
 THREADED: Final = declare("fios threads", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.IF_BOTH)
 """Clients show only the first post of each thread. This setting and :data:`ANNOUNCEMENTS` replace each other."""
+
+FOR_EVERYBODY: Final = declare("para_todos for_everybody", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.EITHER,
+    first_level=27)
+"""Under `JOINING`, all members of the board are in this public channel, and can't leave it."""
 
 ALL_MAY_MENTION_ALL: Final = declare("mencao_todos mention_all", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False, merge=Merge.IF_BOTH)

@@ -4,25 +4,28 @@ from collections.abc import Iterable, Set as AbstractSet
 from typing import Final
 
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks, possible_blockers
+from bulletin.core.board.access.joinable import is_outside
 from bulletin.core.board.access.permissions import is_private, may_read
 from bulletin.core.board.attention import (
     ANYBODY,
     FOR_USER,
     NEW_THREADS,
     NOTIFIES,
+    OUTSIDE,
     Viewer,
     addressees,
     is_reminder,
 )
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.handlers.arrivals import arrival_of, arrivals_in
+from bulletin.core.board.handlers.arrivals import arrivals_in
 from bulletin.core.board.handlers.threads import is_read_in_thread, thread_followers, thread_value
 from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.settings import (
     ARRIVAL,
     BLOCKED,
+    BOT,
     FOLLOWING,
     MODERATOR,
     MUTED_CONVERSATION,
@@ -124,9 +127,11 @@ def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[
     )
 
 
-def default_level(board: StateMachine, conversation: str) -> str:
-    """Return the notification level of an ordinary member who has chosen none."""
+def default_level(board: StateMachine, conversation: str, *, has_joined: bool = False) -> str:
+    """Return the notification level of an ordinary reader who has chosen none."""
     settings = board.settings
+    if conversation in settings.channels.joinable and not has_joined:
+        return OUTSIDE
     is_personal = not board.has_channel(conversation) or settings.groups.is_group(conversation)
     return (
         NOTIFY_ALL if is_personal or settings.channels.is_for_announcements(conversation) else NOTIFY_MENTIONS
@@ -135,11 +140,14 @@ def default_level(board: StateMachine, conversation: str) -> str:
 
 def notification_level(board: StateMachine, user: str, conversation: str) -> str:
     """Return a user's notification level in a channel, or for another user's private messages."""
+    # The first test spares most boards a call for every reader.
+    if conversation in board.settings.channels.joinable and is_outside(board.settings, user, conversation):
+        return OUTSIDE
     if chosen := board.settings.get(NOTIFY, user, conversation):
         return chosen
     if board.settings.get(MUTED_CONVERSATION, user, conversation):
         return NOTIFY_NONE
-    level = default_level(board, conversation)
+    level = default_level(board, conversation, has_joined=True)
     is_watching = level == NOTIFY_MENTIONS and watches_new_threads(board.settings, user, conversation)
     return NEW_THREADS if is_watching else level
 
@@ -147,7 +155,16 @@ def notification_level(board: StateMachine, user: str, conversation: str) -> str
 def custom_levels(board: StateMachine, channel: str, among: AbstractSet[str]) -> dict[str, str]:
     """Return the levels of those of some users whose level in a channel may differ from the default."""
     users = sorted(_with_custom_level(board.settings, channel, among))
-    return {user: notification_level(board, user, channel) for user in users}
+    levels = {user: notification_level(board, user, channel) for user in users}
+    if channel not in board.settings.channels.joinable:
+        return levels
+    usual = default_level(board, channel, has_joined=True)
+    return dict.fromkeys(sorted(_joined(board.settings, channel, among)), usual) | levels
+
+
+def _joined(settings: BoardSettings, channel: str, among: AbstractSet[str]) -> set[str]:
+    """Return those of some users who are in a joinable channel, whatever level they have chosen."""
+    return (settings.roles.roles_in(channel).keys() & among) | (settings.by_subject(BOT).keys() & among)
 
 
 def _with_custom_level(settings: BoardSettings, channel: str, among: AbstractSet[str]) -> list[str]:
@@ -170,8 +187,8 @@ def singled_out(board: StateMachine, post: Post, replied_to: str, among: Abstrac
     if post.may_mention_all:
         heads = board.streams.by_name
         users.update(user for user in among if user in heads and heads[user].position >= post.position)
-        late = board.settings.get_all(ARRIVAL, post.stream).keys() & among
-        users.update(user for user in late if arrival_of(board.settings, post.stream, user).seq >= post.seq)
+        arrivals = board.settings.get_all(ARRIVAL, post.stream)
+        users.update([user for user in arrivals.keys() & among if arrivals[user].seq >= post.seq])
     return users
 
 
@@ -210,8 +227,11 @@ def possible_recipients(
         return [post.stream] if post.stream in among else []
     if is_private(settings, post.stream):
         among = among & settings.roles.roles_in(post.stream).keys()
-    if not ANYBODY.attention(post, replied_to, default_level(board, post.stream), None) & NOTIFIES:
+    usual = default_level(board, post.stream, has_joined=True)
+    notifies_members = ANYBODY.attention(post, replied_to, usual, None) & NOTIFIES
+    if not notifies_members or post.stream in settings.channels.joinable:
         among = singled_out(board, post, replied_to, among).union(
+            _joined(settings, post.stream, among) if notifies_members else (),
             _with_custom_level(settings, post.stream, among),
             thread_followers(settings, post_key(post.stream, post.thread), among),
         )

@@ -25,6 +25,7 @@ The other subjects::
     directory, contact, teachers    finding people; who may write privately; the list of teachers
     read_positions                  saving many read positions at once
     consequences                    what a change of a channel's privacy or retention would do
+    public_channels                 the public channels that people can browse
     removal                         what removing somebody ends, and leaves usable
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
     bots, webhooks, push            bots; webhooks; Web Push
@@ -55,6 +56,7 @@ from bulletin.core.operations import (  # noqa: F401
     mail,
     people,
     polls,
+    public_channels,
     push,
     read_positions,
     receipts,

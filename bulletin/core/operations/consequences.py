@@ -26,6 +26,7 @@ class Consequences(Reply):
     :param deleted_posts: how many would be deleted. It is absent likewise.
     :param dropped_guests: the guests who would lose the channel, unless ``set`` has them in ``keep_guests``.
     :param exposed_to_guests: the guests to whom the channel would show every member.
+    :param staying_members: the other people who would keep the channel, on a board where people join channels.
     """
 
     publishes: Annotated[bool, Field("publishes", FLAG, default=False, always=True)] = False
@@ -34,6 +35,7 @@ class Consequences(Reply):
     deleted_posts: Annotated[int | None, Field("deleted_posts", Integer(0, CLOCK_MAX), None)] = None
     dropped_guests: Annotated[tuple[str, ...], Field("dropped_guests", _NAMES, (), always=True)] = ()
     exposed_to_guests: Annotated[tuple[str, ...], Field("exposed_to_guests", _NAMES, (), always=True)] = ()
+    staying_members: Annotated[tuple[str, ...], Field("staying_members", _NAMES, ())] = ()
 
 
 @operation("prever ajuste", "preview_change", budget=budgets.SCAN, first_level=27)

@@ -19,6 +19,8 @@ from bulletin.core.board.settings import (
     CONTACT_RULE,
     EVIDENCE_DAYS,
     EVIDENCE_DAYS_MAX,
+    FOR_EVERYBODY,
+    JOINING,
     MEMBERS_PIN_AND_CALL,
     POLICY,
     PURPOSE,
@@ -286,6 +288,7 @@ class SetUp(LinkLogin):
     :param channel_policy: the public channels that members may create, or empty to leave that as it is.
     :param purpose: like the next fields, the value of a setting. An omitted one stays as it is.
     :param announcements: whether ``channel`` is only for announcements.
+    :param joining: also makes ``channel`` one for everybody.
     :param revokes_webhooks: whether all existing webhooks and legacy tokens are revoked.
     :param removed_accounts: how many of the accounts and bots that ``check_link`` counts are removed, oldest
         first. The founder's stay. Only a board without an administrator removes any.
@@ -312,6 +315,10 @@ class SetUp(LinkLogin):
     removed_accounts: Annotated[
         int | None, number_field("remover_contas remove_accounts", 1, SETUP_REMOVALS_MAX)
     ] = None
+    joining: Annotated[bool, _flag("adesao joining")] = False
+
+    def first_level(self) -> int:
+        return RULES[JOINING].first_level if self.joining else self.operation.first_level
 
     def further_settings(self) -> tuple[tuple[str, object], ...]:
         """Return the chosen settings from ``purpose`` on, each with its value."""
@@ -323,6 +330,8 @@ class SetUp(LinkLogin):
             BOTS_RESERVED: self.bots_reserved,
             MEMBERS_PIN_AND_CALL: self.members_pin_and_call,
             ANNOUNCEMENTS: self.announcements,
+            JOINING: self.joining,
+            FOR_EVERYBODY: self.joining,
         }
         return tuple((str(setting), chosen) for setting, chosen in values.items() if chosen)
 

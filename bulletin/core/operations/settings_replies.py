@@ -93,6 +93,9 @@ class AccountSettings(TypedDict, total=False):
     provedor: OwnProvider
     canais: Annotated[dict[str, int], "restricted_channels"]
     """The last post of each channel whose posts are not published."""
+    aderidos: Annotated[list[str], "joined_channels"]
+    """The public channels in which the user has a role. It is present only if the user chooses channels."""
+    para_todos: list[str]
     novos: Annotated[list[str], "new_channels"]
     fios_moderados: Annotated[list[str], "moderated_threads"]
     minhas_anonimas: Annotated[list[str], "own_anonymous_posts"]

@@ -12,6 +12,7 @@ from typing import Final, Protocol
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
+from bulletin.core.board.access.joinable import self_service_memberships
 from bulletin.core.board.access.permissions import has_owner, is_claimed
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.handlers.account_settings import end_membership
@@ -36,6 +37,7 @@ from bulletin.core.board.settings import (
     BOT,
     DECLARED,
     ERASED,
+    GUEST,
     JOIN_LINK,
     KEPT_REPORT,
     LEFTOVERS,
@@ -110,6 +112,7 @@ class _Merger:
         erased = self._find_erased()
         erased_posts = set(self._posts.written_by(erased))
         self._remove_people(erased)
+        self._end_memberships_of_new_guests()
         self._fill_trash()
         self._merge_settings()
         self._lock_changed_passwords(erased, random_verifier)
@@ -183,6 +186,20 @@ class _Merger:
                 end_membership(self._board, self._actor, user)
                 if user not in erased:
                     self._report.add(Kept.REMOVED, user)
+
+    def _end_memberships_of_new_guests(self) -> None:
+        """Take those who have become guests out of the public channels that they had joined as members.
+
+        Merging the roles is not enough, since it skips the channels that are deleted or brought back.
+        This needs the guests and the channels' kinds as the backup has them.
+        """
+        settings, later = self._settings, self._later.settings
+        new_guests = later.by_subject(GUEST).keys() - settings.by_subject(GUEST).keys()
+        for user in filter(self._scope.compares_person, sorted(new_guests)):
+            for channel in self_service_memberships(settings, user):
+                if later.get(ROLE, channel, user) is None or channel in self._scope.displaced:
+                    settings.set(ROLE, channel, user, None)
+                    self._report.add(Kept.ROLES, user)
 
     def _lock_changed_passwords(self, erased: AbstractSet[str], random_verifier: Callable[[], bytes]) -> None:
         """Lock each account whose password differs, because either password may be a thief's.

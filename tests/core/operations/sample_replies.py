@@ -43,6 +43,7 @@ from bulletin.core.operations.people_replies import (
     Person,
     PostsDeleted,
 )
+from bulletin.core.operations.public_channels import PublicChannel, PublicChannelList
 from bulletin.core.operations.push import PushKey, PushTested
 from bulletin.core.operations.receipts import SeenBy
 from bulletin.core.operations.removal import RemovalPreview, UsableInvitation
@@ -108,6 +109,9 @@ EXAMPLES = {
     LinkChecked: LinkChecked(LinkKind.RESET, "bia", 1.5),
     ImportProgress: ImportProgress({"antiga": "0f"}, {"antiga": 3}, ("dora", "edu"), ("edu",)),
     TeacherList: TeacherList((TeacherOrOwner("ana", "Ana", True, ("Cálculo",)),), more=True),
+    PublicChannelList: PublicChannelList(
+        (PublicChannel("geral", True, True, False, "Geral", "Avisos", 3),), more=True
+    ),
     LinkList: LinkList((Link("0f" * 16, LinkKind.INVITE, "", "ana", 1.5),)),
     ReplyCounts: ReplyCounts({12: 3}),
     Changes: Changes(

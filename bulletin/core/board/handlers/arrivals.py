@@ -1,4 +1,4 @@
-"""Records when a role, or a guest's promotion, lets a user read a channel, which is where their unread posts begin.
+"""Records when a user gets access to a channel, or joins it, which is where their unread posts begin.
 
 It is kept apart from the read position, because joining is not reading.
 """
@@ -38,6 +38,13 @@ def record_promotion(board: BoardState, user: str) -> None:
     _record(board, sorted(opened), user)
 
 
+def record_join(board: BoardState, channel: str, user: str) -> None:
+    """Record that a user is in a joinable channel from now on."""
+    if seq := board.last_seq(channel):
+        generation = board.settings.get(READ_GENERATION, user, channel) or 0
+        board.settings.set(ARRIVAL, channel, user, _shared_arrival(seq, generation, keeps_mentions=True))
+
+
 def _record(board: BoardState, channels: Iterable[str], user: str) -> None:
     settings = board.settings
     generations = settings.get_all(READ_GENERATION, user)
@@ -47,12 +54,13 @@ def _record(board: BoardState, channels: Iterable[str], user: str) -> None:
 
 
 def drop_departed(settings: BoardSettings) -> None:
-    """Delete the arrivals of those who lost access in the current command, whatever removed their role."""
+    """Delete the arrivals of those who left or lost access in the current command, whatever removed their role."""
     removed = {
         (row.subject, row.which) for row in settings.added_or_removed if row.setting == ROLE and not row.value
     }
     for roster, user in sorted(removed):
-        if needs_role(settings, user, roster) and not settings.roles.role_in(roster, user):
+        has_ended = needs_role(settings, user, roster) or arrival_of(settings, roster, user).keeps_mentions
+        if has_ended and not settings.roles.role_in(roster, user):
             for channel in settings.spaces.sharing_roster(roster):
                 settings.discard(ARRIVAL, channel, user)
 

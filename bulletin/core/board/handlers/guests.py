@@ -12,6 +12,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, check_list_length, on_change
 from bulletin.core.board.handlers.arrivals import record_promotion
+from bulletin.core.board.handlers.joining_channels import leave_joined_channels
 from bulletin.core.board.handlers.roles import assign_role, revoke_webhooks, webhooks_lost_by
 from bulletin.core.board.setting_values import GuestInvitation
 from bulletin.core.board.settings import BOT, GUEST, GUEST_UNTIL, INVITE_ONLY, LINK, MEMBER, ROLE
@@ -38,6 +39,8 @@ def _check_mark(board: BoardState, _actor: Actor, change: SettingChange) -> None
 
 def _finish_mark(board: BoardState, actor: Actor, change: SettingChange, previous: object) -> None:
     if change.value:
+        if not previous:
+            leave_joined_channels(board.settings, change.subject)
         revoke_webhooks(board.settings, actor, webhooks_lost_by(board.settings, change.subject, ""))
         if not (previous or space_links_create_guests(board.settings, actor.revision)):
             revoke_suspended_links(board.settings, actor, change.subject)

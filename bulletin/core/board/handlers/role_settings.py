@@ -2,6 +2,7 @@
 
 from bulletin.core.board.access.blocking import check_promotion
 from bulletin.core.board.access.join_links import pass_on_links
+from bulletin.core.board.access.joinable import needs_no_approval
 from bulletin.core.board.access.permissions import is_private, rank_of
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
@@ -12,6 +13,7 @@ from bulletin.core.board.change_rules import (
     apply_change,
     default_limit,
     on_change,
+    store_value,
 )
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.account_settings import check_grantee
@@ -25,7 +27,7 @@ from bulletin.core.board.handlers.roles import (
     webhooks_lost_with_role,
 )
 from bulletin.core.board.handlers.space_settings import check_room_for_roles
-from bulletin.core.board.settings import ROLE
+from bulletin.core.board.settings import MEMBER, ROLE
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
@@ -52,8 +54,18 @@ def _check_role(board: BoardState, actor: Actor, change: SettingChange) -> None:
 
 
 def _assign(board: BoardState, actor: Actor, change: SettingChange) -> None:
-    is_lower = rank_of(change.value) < rank_of(board.settings.roles.role_in(change.subject, change.which))
-    if not (is_lower and change.only_higher and actor.revision >= Gate.HIGHER_ROLES_KEPT):
+    settings, channel = board.settings, change.subject
+    previous = settings.roles.role_in(channel, change.which)
+    is_lower = rank_of(change.value) < rank_of(previous)
+    if (
+        _is_leaving(actor, change)
+        and previous == MEMBER
+        and needs_no_approval(settings, actor, channel, [actor.user])
+    ):
+        # Leaving a channel that one can join again is a preference, so it is not audited.
+        store_value(board, actor, change)
+        _finish_change(board, actor, change, previous)
+    elif not (is_lower and change.only_higher and actor.revision >= Gate.HIGHER_ROLES_KEPT):
         apply_change(board, actor, change)
 
 

@@ -15,6 +15,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.arrivals import record_arrivals
+from bulletin.core.board.handlers.joining_channels import finish_joining, finish_leaving
 from bulletin.core.board.settings import BARRED, BOT_JOINED, MEMBER, MODERATOR, OWNER, ROLE, WEBHOOK
 from bulletin.core.board.state import BoardState
 
@@ -39,11 +40,22 @@ def assign_role(board: BoardState, actor: Actor, channel: str, user: str, role: 
     finish_role_change(board, actor, channel, user, had_role=previous is not None)
 
 
+def _reads_without_joining(settings: BoardSettings, user: str, channel: str) -> bool:
+    """Return whether a role gives a user no access, so that their bots can stay when they leave."""
+    return channel in settings.channels.joinable and user not in settings.guests.names
+
+
 def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str, *, had_role: bool) -> None:
-    """Update bots and join links after a user's role was stored or removed."""
+    """Update arrivals, bots and join links after a user's role was stored or removed."""
     settings = board.settings
     has_role = settings.roles.role_in(channel, user) is not None
-    if had_role and not has_role:
+    # A user who has only chosen a notification level can leave too.
+    if channel in settings.channels.joinable and not has_role and (had_role or user == actor.user):
+        finish_leaving(settings, channel, user)
+    if _reads_without_joining(settings, user, channel):
+        if has_role and not had_role:
+            finish_joining(board, actor, channel, user)
+    elif had_role and not has_role:
         for bot in settings.bots.bots_of(user):
             if settings.roles.role_in(channel, bot):
                 settings.set(ROLE, channel, bot, None)
@@ -52,11 +64,15 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
         record_access(board, actor, settings.spaces.sharing_roster(channel), [user])
     if settings.spaces.space_of(channel):
         revoke_unauthorized_links(settings, user)
-        if has_role and settings.get(BARRED, channel, user):
-            settings.set(BARRED, channel, user, None)
-        elif not has_role and user != actor.user:
-            # This includes non-members, or leaving first would evade a removal.
-            settings.set(BARRED, channel, user, True)
+        _update_bar(settings, actor, channel, user, has_role=has_role)
+
+
+def _update_bar(settings: BoardSettings, actor: Actor, space: str, user: str, *, has_role: bool) -> None:
+    if has_role and settings.get(BARRED, space, user):
+        settings.set(BARRED, space, user, None)
+    elif not has_role and user != actor.user:
+        # This includes non-members, or leaving first would evade a removal.
+        settings.set(BARRED, space, user, True)
 
 
 def webhooks_lost_by(settings: BoardSettings, user: str, channel: str) -> list[tuple[str, str]]:
@@ -128,7 +144,8 @@ def demote_bots(settings: BoardSettings, actor: Actor, channel: str, user: str, 
     """After a demotion, lower the user's bots to the new role. Otherwise one could promote the user again."""
     role = settings.roles.role_in(channel, user)
     if actor.revision >= Gate.BOTS_DEMOTED_WITH_OWNERS and rank_of(role) < rank_of(previous):
-        _lower_bots(settings, channel, user, role)
+        lowest = MEMBER if _reads_without_joining(settings, user, channel) else None
+        _lower_bots(settings, channel, user, role or lowest)
 
 
 def demote_former_administrators_bots(settings: BoardSettings, user: str) -> None:

@@ -18,6 +18,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module re
     contact_settings,
     dates,
     guests,
+    joining_channels,
     leftovers,
     mutes,
     notification_settings,

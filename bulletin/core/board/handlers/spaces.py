@@ -13,6 +13,7 @@ from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_promotion, may_enrol
 from bulletin.core.board.access.contact import approve_if_teacher
 from bulletin.core.board.access.join_links import pass_on_links
+from bulletin.core.board.access.joinable import is_own_join, needs_no_approval
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, is_private, role_of
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
@@ -270,6 +271,9 @@ def _may_change_roster(settings: BoardSettings, actor: Actor, command: Command, 
         return has_admin_rights(settings, actor.user, actor.auth)
     if _only_leaves(actor, change):
         return actor.auth is not AuthMethod.UNAUTHENTICATED
+    # A joinable channel is in no space, so the batch has only ordinary members.
+    if needs_no_approval(settings, actor, command.target, dict(change.roles)):
+        return True
     return is_moderator(settings, actor.user, actor.auth, command.target) and all(
         (user, role) == (actor.user, None) or may_assign_role(settings, actor, command.target, user, role)
         for user, role in change.roles
@@ -302,7 +306,8 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
         approve_if_teacher(settings, actor, space)
     if change.resets:
         reset_space(settings, actor, space)
-    _audit_roles(settings, actor, space, previous, roles)
+    if not is_own_join(settings, actor, space, previous):
+        _audit_roles(settings, actor, space, previous, roles)
     return Batch(len(previous))
 
 

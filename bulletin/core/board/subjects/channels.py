@@ -6,8 +6,12 @@ from typing import Final
 from bulletin.core.board.settings import (
     ANNOUNCING,
     CLOSURES,
+    FOR_EVERYBODY,
     GROUP,
+    INVITE_ONLY,
+    JOINING,
     OWNER,
+    POLICY,
     PRIVATE,
     REMOVED,
     ROLE,
@@ -32,6 +36,9 @@ class Channels:
         self._guests: Final = guests
         self._deleted: Final = store.by_subject(REMOVED)
         self.public: Final[set[str]] = set()
+        self.joinable: Final[set[str]] = set()
+        """The public channels that people join; see :mod:`bulletin.core.board.access.joinable`."""
+        self.has_joining = False
         self.ownerless: Final[set[str]] = set()
         """The private channels without an owner, except group conversations. A space counts once."""
         self._titles: Final[dict[str, str]] = {}
@@ -40,10 +47,12 @@ class Channels:
         for setting in TITLE, SPACE_TITLE, SPACE:
             store.watch(setting, self._index_title)
         # At startup, `BoardState` classifies each channel once.
-        for flag in PRIVATE, REMOVED, GROUP:
+        for flag in PRIVATE, REMOVED, GROUP, FOR_EVERYBODY:
             store.watch(flag, self.classify, replays=False)
         store.watch(SPACE, self.classify, replays=False)
         store.watch(ROLE, self._index_role, replays=False)
+        store.watch(JOINING, self._index_joining)
+        store.watch(POLICY, self._index_joining, replays=False)
 
     def is_deleted(self, channel: str) -> bool:
         """Return whether a channel was deleted.
@@ -91,18 +100,27 @@ class Channels:
         }
 
     def classify(self, channel: str, *_change: object) -> None:
-        """Update the sets of public and ownerless channels. A new channel may have no setting that would."""
+        """Update the sets of channels. A new channel may have no setting that would."""
         self.public.discard(channel)
+        self.joinable.discard(channel)
         self.ownerless.discard(channel)
         if self.is_deleted(channel) or self._store.get(GROUP, channel):
             return
         if channel not in self._store.by_subject(PRIVATE):
             self.public.add(channel)
+            if self.has_joining and channel not in self._store.by_subject(FOR_EVERYBODY):
+                self.joinable.add(channel)
         elif (
             self._spaces.roster_of(channel) == channel
             and OWNER not in self._roles.stored_roles_in(channel).values()
         ):
             self.ownerless.add(channel)
+
+    def _index_joining(self, *_change: object) -> None:
+        self.has_joining = bool(self._store.get(JOINING)) and self._store.get(POLICY) == INVITE_ONLY
+        self.joinable.clear()
+        if self.has_joining:
+            self.joinable.update(self.public.difference(self._store.by_subject(FOR_EVERYBODY)))
 
     def _index_role(self, channel: str, _user: str, old: str | None, new: str | None) -> None:
         if OWNER in (old, new):

@@ -21,5 +21,6 @@ The resolvers, by subject::
     bot_queries, grant_queries           bots; a user's bots, webhooks and links
     webhook_queries, removal_queries     webhooks; the effects of removing somebody
     consequence_queries                  the effects of changing a channel's privacy or retention
+    public_channel_queries               the public channels that people can browse
     sso_queries                          single sign-on
 """

@@ -4,6 +4,7 @@ from math import inf
 
 from bulletin.core.board.access.guests import guests_in
 from bulletin.core.board.access.permissions import is_private, may_read, role_of
+from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import SettingChange, change_rule_of
 from bulletin.core.board.handlers.channel_settings import guests_to_drop
 from bulletin.core.board.handlers.dates import DAY
@@ -11,7 +12,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import ExpiryCounts
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ExpiringPosts
-from bulletin.core.board.settings import KEEP_DAYS, KEEP_POSTS, OWNER, PRIVATE
+from bulletin.core.board.settings import JOINING_USED, KEEP_DAYS, KEEP_POSTS, OWNER, PRIVATE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.operations.consequences import Consequences, PreviewChange
@@ -65,4 +66,13 @@ def _consequences(board: StateMachine, request: Request, counts: ExpiryCounts) -
         deleted_posts=counts.expiring if is_reader else None,
         dropped_guests=tuple(dropped),
         exposed_to_guests=tuple(guests_in(settings, query.channel) if opens else ()),
+        staying_members=_staying_members(settings, query.channel, request.user) if closes else (),
     )
+
+
+def _staying_members(settings: BoardSettings, channel: str, owner: str) -> tuple[str, ...]:
+    """Return the people who keep a channel that becomes private, if any of them may have let themselves in."""
+    if not settings.get(JOINING_USED):
+        return ()
+    others = settings.roles.roles_in(channel).keys() - settings.guests.names - {owner}
+    return tuple(sorted(user for user in others if not settings.bots.owner_of(user)))

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from bulletin.core.board.attention import OUTSIDE
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.post_completion import complete_post
@@ -30,11 +31,13 @@ def _spaces_by_channel(settings: BoardSettings, user: str) -> dict[str, str]:
 
 
 def _announcement_channels(board: StateMachine, user: str) -> list[str]:
-    """Return the announcement channels that a user can read, except archived and muted ones."""
+    """Return the announcement channels that a user is in, except archived and muted ones."""
     channels = board.settings.channels
     active = channels.readable_by(user) - board.settings.spaces.archived
     announcing = filter(channels.is_for_announcements, active)
-    return sorted(name for name in announcing if notification_level(board, user, name) != NOTIFY_NONE)
+    return sorted(
+        name for name in announcing if notification_level(board, user, name) not in (NOTIFY_NONE, OUTSIDE)
+    )
 
 
 def _is_staff(settings: BoardSettings, user: str, channel: str) -> bool:

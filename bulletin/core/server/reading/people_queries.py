@@ -7,6 +7,7 @@ from typing import Final
 from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.identities import is_sso_only
 from bulletin.core.board.access.join_links import find_join_link, heir_of, join_links
+from bulletin.core.board.access.joinable import self_service_memberships
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
 from bulletin.core.board.access.mailed_links import find_mailed_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
@@ -23,6 +24,7 @@ from bulletin.core.board.settings import (
     ERASED,
     INVITE,
     INVITE_ONLY,
+    JOINING_USED,
     LINK,
     MAY_INVITE,
     MODERATOR,
@@ -190,9 +192,17 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
 
 
 def _guest_channels(board: StateMachine, user: str) -> tuple[str, ...]:
-    """Group conversations are left out, since they are no administrator's business."""
+    """Return the channels of a guest, or those that a member would keep as a guest.
+
+    Group conversations are left out, since they are no administrator's business.
+    """
     settings = board.settings
-    channels = settings.roles.channels_of(user) if user in settings.guests.names else ()
+    if user in settings.guests.names:
+        channels = settings.roles.channels_of(user)
+    elif settings.get(JOINING_USED):
+        channels = settings.roles.channels_of(user) - set(self_service_memberships(settings, user))
+    else:
+        return ()
     return tuple(nsmallest(GUEST_CHANNELS_MAX, filterfalse(settings.groups.is_group, channels)))
 
 

@@ -13,6 +13,7 @@ from bulletin.core.board.access.audit_log import title_fields
 from bulletin.core.board.access.blocking import blocked_authors, blocked_webhooks
 from bulletin.core.board.access.contact import channel_obstacle, is_approved
 from bulletin.core.board.access.guests import Sight
+from bulletin.core.board.access.joinable import outside_channels
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
@@ -113,6 +114,9 @@ from bulletin.core.wire.envelope import Encoding
 
 BRIEF_ROLES_MAX: Final = 300
 """Above this number of roles, a channel's brief settings name only its owners and moderators."""
+
+BRIEF_JOINED_MAX: Final = 50
+"""The same for a joinable channel, whose roster goes to all the board's listeners whenever somebody joins."""
 
 GROUPS_LISTED_BYTES_MAX: Final = 256 * KIB
 """Bounds the members of group conversations in a user's settings, since anybody can add that user to a thousand of them."""
@@ -343,12 +347,13 @@ def _audit_entry(
 
 def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope, str]) -> dict[str, Any]:
     """Return the values of the settings that are declared for this reader, with one subject for each scope."""
+    level = board.level
     shown: dict[str, Any] = {
         setting: board.settings.get_or_default(setting, subjects[rule.scope])
         if rule.key is Key.NONE
         else dict(board.settings.get_all(setting, subjects[rule.scope]))
         for setting, rule in DECLARED
-        if rule.reader is reader and rule.scope in subjects
+        if rule.reader is reader and rule.scope in subjects and rule.first_level <= level
     }
     if GROUP_LIMIT in shown:  # Its default depends on the revision.
         shown[GROUP_LIMIT] = group_usage(board.streams, board.settings, REVISION_OF_LEVEL[board.level]).limit
@@ -381,7 +386,8 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
     if guests := board.settings.guests.names.intersection(roles) if board.settings.guests.names else None:
         computed["visitantes"] = nsmallest(BRIEF_ROLES_MAX if is_brief else len(guests), guests)
         computed["total_visitantes"] = len(guests)
-    if is_brief and len(roles) > BRIEF_ROLES_MAX:
+    is_joinable = channel in board.settings.channels.joinable
+    if is_brief and len(roles) > (BRIEF_JOINED_MAX if is_joinable else BRIEF_ROLES_MAX):
         computed["total_membros"] = len(roles)
         roles = {user: role for user, role in roles.items() if role != MEMBER}
     return {**shown, **computed, ROLE: dict(roles)}
@@ -491,6 +497,9 @@ def _settings_for_login(
         shown["provas"] = len(kept)
     if bool(settings.get_all(SAVED, user)) or settings.get_all(SCHEDULED, user):
         shown["depois"] = True
+    if settings.channels.has_joining and not (user in settings.guests.names or settings.bots.owner_of(user)):
+        shown["aderidos"] = sorted(settings.channels.public.intersection(settings.roles.rosters[user]))
+        shown["para_todos"] = sorted(settings.channels.public - settings.channels.joinable)
     shown["novos"] = _unopened_channels(board, user, readable, private)
     return shown
 
@@ -523,10 +532,11 @@ def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:
 def _unopened_channels(
     board: StateMachine, user: str, readable: list[StreamHead], private: list[str]
 ) -> list[str]:
-    """Return the names of the channels that the user may read but has never marked as read.
+    """Return the names of the channels that the user is in but has never marked as read.
 
     Only private channels and channels created after the user registered are considered.
     """
     read, joined = board.settings.get_all(READ_POSITION, user), board.streams.by_name[user].number
     newer = [head.name for head in readable[-VALUES_PER_SETTING_MAX:] if head.number > joined]
-    return [name for name in dict.fromkeys(sorted(private) + newer) if name not in read]
+    outside = outside_channels(board.settings, user)
+    return [name for name in dict.fromkeys(sorted(private) + newer) if not (name in read or name in outside)]

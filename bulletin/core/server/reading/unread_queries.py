@@ -7,9 +7,10 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.access.joinable import outside_channels
 from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.attention import Viewer
-from bulletin.core.board.handlers.arrivals import arrivals_in, newcomer_backlog, starting_position
+from bulletin.core.board.handlers.arrivals import arrival_of, arrivals_in, newcomer_backlog, starting_position
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position, covering_thread_positions
 from bulletin.core.board.handlers.threads import THREAD_LIST, has_thread_marks, thread_value, thread_values
@@ -28,6 +29,7 @@ from bulletin.core.board.reading.seq_ranges import count_above, range_of
 from bulletin.core.board.setting_values import ThreadMark
 from bulletin.core.board.settings import (
     FOLLOWING,
+    JOINING_USED,
     MARKED_UNREAD,
     NOTIFY,
     NOTIFY_NONE,
@@ -50,6 +52,7 @@ from bulletin.core.server.reading.erased_conversation import (
 )
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
+from bulletin.core.store.records import SEQ_MAX
 
 UNCOUNTED_CHANNELS_MAX: Final = 100
 UNCOUNTED_DEPTH: Final = 1000
@@ -89,6 +92,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         if (head := board.head(StreamKind.CHANNEL, channel)) is not None
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
+    muted -= outside_channels(settings, user)
     ranges = _uncounted_ranges(board, user, readable - muted) if query.uncounted else ()
     selection = attrs.evolve(
         for_user,
@@ -102,6 +106,9 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
 def _selection_for(board: StateMachine, user: str) -> ForUser:
     viewer = viewer_of(board, user, channels=board.settings.roles.channels_of(user))
     streams = board.streams.by_name
+    if outside := outside_channels(board.settings, user):
+        # No mention of everyone includes somebody who has yet to arrive.
+        viewer = attrs.evolve(viewer, arrivals={**viewer.arrivals, **dict.fromkeys(outside, SEQ_MAX)})
     return ForUser(
         viewer,
         following=_thread_values(board, FOLLOWING, user),
@@ -114,11 +121,13 @@ def _uncounted_ranges(
     board: StateMachine, user: str, channels: frozenset[str]
 ) -> tuple[tuple[int, int], ...]:
     """Return `ForUser.uncounted_after`. The fewer unread posts a channel has, the more each one matters."""
-    positions = _read_seqs(board, user)
+    positions = _positions(board, user)
+    skipped = _skipped_before_joining(board, user, positions)
+    starts = skipped | {name: max(each.seq, skipped.get(name, 0)) for name, each in positions.items()}
     unread = sorted(
         (head.seq - read, head.number, max(read, head.seq - UNCOUNTED_DEPTH))
         for head in map(board.streams.by_name.__getitem__, channels)
-        if head.seq > (read := positions.get(head.name, 0))
+        if head.seq > (read := starts.get(head.name, 0))
     )
     return tuple((number, after) for _, number, after in unread[:UNCOUNTED_CHANNELS_MAX])
 
@@ -135,7 +144,7 @@ def _unread_state(
     settings, user, streams = board.settings, mentions.user, board.streams.by_name
     positions, threads = _merge_positions(board, user, query.positions)
     joined = streams[user].position
-    channels = _unread_channels(board, board.readable_channels(request.user), joined, positions, threads)
+    channels = _unread_channels(board, user, board.readable_channels(request.user), positions, threads)
     partners = {name: position for name, position in positions.items() if board.has_user(name)}
     inboxes = {
         name: streams[name].number
@@ -162,7 +171,7 @@ def unread_posts_query(board: StateMachine, user: str, names: Iterable[str]) -> 
     positions, threads = _merge_positions(board, user, "")
     streams = board.streams.by_name
     joined = streams[user].position
-    channels = _unread_channels(board, (streams[name] for name in names), joined, positions, threads)
+    channels = _unread_channels(board, user, (streams[name] for name in names), positions, threads)
     read = frozenset((*thread, seq) for thread, seq in threads.items())
     mentions = attrs.evolve(_selection_for(board, user), thread_positions=read)
     state = UnreadState(mentions, joined, tuple(channels), {}, {}, {}, ())
@@ -180,22 +189,26 @@ def announcements_state(board: StateMachine, user: str, names: Iterable[str], se
         streams[name] for name in names if name not in positions or positions[name].seq < streams[name].seq
     ]
     joined = streams[user].position
-    channels = _unread_channels(board, behind, joined, positions, threads)
+    channels = _unread_channels(board, user, behind, positions, threads)
     read = frozenset((*thread, seq) for thread, seq in threads.items())
-    # The viewer needs no blocks, since those don't hide announcements.
-    return UnreadState(
-        ForUser(Viewer(user, joined), thread_positions=read), joined, tuple(channels), {}, {}, {}, ()
+    arrivals = arrivals_in(board.settings, [head.name for head in behind], user)
+    mentions = ForUser(
+        Viewer(user, joined),  # It needs no blocks, since those don't hide announcements.
+        thread_positions=read,
+        arrivals={streams[name].number: seq for name, seq in arrivals.items()},
     )
+    return UnreadState(mentions, joined, tuple(channels), {}, {}, {}, ())
 
 
 def _unread_channels(
     board: StateMachine,
+    user: str,
     heads: Iterable[StreamHead],
-    joined: int,
     positions: Mapping[str, Position],
     threads: Mapping[tuple[int, int], int],
 ) -> list[UnreadChannel]:
-    settings = board.settings
+    settings, joined = board.settings, board.streams.by_name[user].position
+    skipped = _skipped_before_joining(board, user, positions)
 
     def describe(head: StreamHead) -> UnreadChannel:
         position, deleted = positions.get(head.name), settings.posts.bulk_deleted(head.name)
@@ -208,7 +221,7 @@ def _unread_channels(
             position or (Position(0, 0) if head.position >= joined else None),
             max(settings.posts.purged_seq(head.name), last_imported_seq(settings, head.name)),
             0 if settings.spaces.is_archived(head.name) else newcomer_backlog(settings, head.name),
-            threads.get((head.number, THREAD_LIST), 0),
+            max(threads.get((head.number, THREAD_LIST), 0), skipped.get(head.name, 0)),
             deleted,
             settings.channels.is_for_announcements(head.name),
         )
@@ -222,9 +235,29 @@ def _positions(board: StateMachine, user: str) -> dict[str, Position]:
     generations, stored = settings.get_all(READ_GENERATION, user), settings.get_all(READ_POSITION, user)
     positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}
     for name in arrivals_in(settings, settings.channels.readable_by(user), user):
-        start = starting_position(settings, name, user)
-        positions[name] = max(start, positions.get(name, start))
+        if not arrival_of(settings, name, user).keeps_mentions:
+            start = starting_position(settings, name, user)
+            positions[name] = max(start, positions.get(name, start))
     return positions
+
+
+def _skipped_before_joining(
+    board: StateMachine, user: str, positions: Mapping[str, Position]
+) -> dict[str, int]:
+    """Return, by channel, the last post that came while the user was outside.
+
+    Up to there, only the posts for the user are unread. A later "mark as unread" outranks a join.
+    """
+    settings = board.settings
+    if not settings.get(JOINING_USED):
+        return {}
+    skipped = {name: board.last_seq(name) for name in outside_channels(settings, user)}
+    for name in arrivals_in(settings, settings.roles.channels_of(user), user):
+        start = starting_position(settings, name, user)
+        is_outranked = positions.get(name, start).generation > start.generation
+        if arrival_of(settings, name, user).keeps_mentions and not is_outranked:
+            skipped[name] = start.seq
+    return skipped
 
 
 def _read_seqs(board: StateMachine, user: str) -> dict[str, int]:
@@ -350,15 +383,17 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
             uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
-    channels, positions, marked = [], _read_seqs(board, user), _marked_threads(board, user)
+    channels, positions, marked = [], _positions(board, user), _marked_threads(board, user)
+    skipped = _skipped_before_joining(board, user, positions)
     for head in board.readable_channels(request.user):
         name = head.name
         if notification_level(board, user, name) == NOTIFY_NONE:
             continue
-        position, gone = positions.get(name, 0), settings.posts.purged_seq(name)
+        position, gone = positions.get(name, Position(0, 0)).seq, settings.posts.purged_seq(name)
         read = max(position, gone, last_imported_seq(settings, name))
         seqs = tuple(seq for seq in mentions[name] if seq > read)
-        read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
+        list_position = thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0
+        read = max(read, list_position, skipped.get(name, 0))
         deleted = settings.posts.bulk_deleted(name)
         bounds = (
             tuple(seq for pair in deleted if pair[1] > position for seq in pair) if query.uncounted else ()

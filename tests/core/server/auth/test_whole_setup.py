@@ -33,6 +33,10 @@ class EarlierAccountTests(AccountsTestCase):
     def has_access(self, who):
         return "erro" not in self.ask("settings", **who, channel="avisos")
 
+    def test_joining_leaves_everybody_in_the_first_channel(self):
+        settings = self.done("settings", token=self.set_up(joining=True))["settings"]
+        self.assertEqual((settings["adesao"], settings["para_todos"]), (True, ["avisos"]))
+
     def test_the_link_names_them(self):
         checked = self.done("check_link", key=SETUP_KEY)
         self.assertEqual(checked["accounts"][-2:], ["eva", "robo"])

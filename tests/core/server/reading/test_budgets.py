@@ -25,7 +25,7 @@ BY_OPERATOR |= {"sso_set", "sso_check", "accounts"}
 
 WHOLE_BOARD = [
     (name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked", "accounts", "teachers")
-]
+] + [("public_channels", {})]
 """Without a filter, these list other people's names."""
 WHOLE_BOARD += [("preview_contact", {"contact": "colegas"})]
 

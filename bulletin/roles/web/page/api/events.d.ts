@@ -75,6 +75,7 @@ type ChannelSettings = {
   arquivado?: SettingValues['arquivado'];
   anuncios?: SettingValues['anuncios'];
   fios?: SettingValues['fios'];
+  para_todos?: SettingValues['para_todos'];
   mencao_todos?: SettingValues['mencao_todos'];
   anonimas?: SettingValues['anonimas'];
   silencio_oculto?: SettingValues['silencio_oculto'];
@@ -163,6 +164,7 @@ type AccountSettings = {
   sem_limite?: Record<string, true>;
   robos_reservados?: SettingValues['robos_reservados'];
   fixar_e_chamar?: SettingValues['fixar_e_chamar'];
+  adesao?: SettingValues['adesao'];
   nome?: SettingValues['nome'];
   pagina?: SettingValues['pagina'];
   finalidade?: SettingValues['finalidade'] | null;
@@ -213,6 +215,8 @@ type AccountSettings = {
   ficha?: Record<string, OwnLogin>;
   provedor?: OwnProvider;
   canais?: Record<string, number>;
+  aderidos?: Array<string>;
+  para_todos?: Array<string>;
   novos?: Array<string>;
   fios_moderados?: Array<string>;
   minhas_anonimas?: Array<string>;

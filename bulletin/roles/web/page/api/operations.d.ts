@@ -79,6 +79,7 @@ interface Operations {
   preview_change: { fields: Requests.PreviewChange; reply: Replies.Consequences; safe: true };
   preview_contact: { fields: Requests.PreviewContact; reply: Replies.ContactPreview; safe: true };
   preview_removal: { fields: Requests.PreviewRemoval; reply: Replies.RemovalPreview; safe: true };
+  public_channels: { fields: Requests.PublicChannels; reply: Replies.PublicChannelList; safe: true };
   publish: { fields: Requests.Publish; reply: Replies.Posted; safe: false };
   push_key: { fields: Requests.PushKey; reply: Replies.PushKey; safe: true };
   react: { fields: Requests.React; reply: Replies.Amended; safe: false };
@@ -604,6 +605,10 @@ declare namespace Requests {
     & May<'canal' | 'channel' | 'name', string>
     & Must<'membros' | 'members', string[]>
     & May<'papel' | 'role', SettingValues['papel']>;
+  type PublicChannels =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & May<'user', string>
+    & May<'desde' | 'since', string>;
   type Publish =
     & May<'user', string>
     & Must<'canal' | 'channel' | 'name', string>
@@ -813,6 +818,7 @@ declare namespace Requests {
     & May<'anuncios' | 'announcements', boolean>
     & May<'revogar_ganchos' | 'revoke_webhooks', boolean>
     & May<'remover_contas' | 'remove_accounts', number>
+    & May<'adesao' | 'joining', boolean>
     & May<'id', string>;
   type SpaceChannel =
     & Must<'titulo' | 'title', string>
@@ -1139,6 +1145,7 @@ declare namespace Replies {
     deleted_posts?: number;
     dropped_guests: string[];
     exposed_to_guests: string[];
+    staying_members?: string[];
   }
   interface ContactChecked {
     allowed: boolean;
@@ -1475,6 +1482,19 @@ declare namespace Replies {
     namespace?: string;
     claims?: string[];
     join_as?: string;
+  }
+  interface PublicChannel {
+    name: string;
+    joinable: boolean;
+    joined: boolean;
+    for_everybody: boolean;
+    title?: string;
+    topic?: string;
+    member_count?: number;
+  }
+  interface PublicChannelList {
+    channels: PublicChannel[];
+    more: boolean;
   }
   interface Published {
     seq: number;
@@ -1901,6 +1921,8 @@ interface SettingValues {
   sem_limite: boolean;
   robos_reservados: boolean;
   fixar_e_chamar: boolean;
+  adesao: boolean;
+  adesao_usada: boolean;
   convite: string;
   administrador: boolean;
   banido: boolean;
@@ -1954,6 +1976,7 @@ interface SettingValues {
   arquivado: boolean;
   anuncios: boolean;
   fios: boolean;
+  para_todos: boolean;
   mencao_todos: boolean;
   anonimas: boolean;
   silencio_oculto: boolean;
@@ -2050,6 +2073,7 @@ type SettingName =
   | 'sem_limite'
   | 'robos_reservados'
   | 'fixar_e_chamar'
+  | 'adesao'
   | 'convite'
   | 'administrador'
   | 'banido'
@@ -2088,6 +2112,7 @@ type SettingName =
   | 'arquivado'
   | 'anuncios'
   | 'fios'
+  | 'para_todos'
   | 'mencao_todos'
   | 'anonimas'
   | 'silencio_oculto'
@@ -2157,6 +2182,7 @@ type SettingName =
   | 'ganchos_bloqueados'
   | 'em_sossego'
   | 'canais'
+  | 'aderidos'
   | 'novos'
   | 'fios_moderados'
   | 'minhas_anonimas'
