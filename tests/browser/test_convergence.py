@@ -229,7 +229,7 @@ class TeamReaderTests(FeedTestCase):
         self.read(seed=2)
 
     def read(self, seed):
-        self.rng, self.posts, self.for_reader = Random(seed), [], set()
+        self.rng, self.posts, self.for_reader, self.replies = Random(seed), [], set(), set()
         self.colleagues = [self.ana, *({"user": user, "token": self.token(user)} for user in ("dora", "edu"))]
         self.change(self.ana, "finalidade", "equipe")
         self.stream, self.delivered = self.open(self.bia), 0
@@ -267,7 +267,8 @@ class TeamReaderTests(FeedTestCase):
         self.assertEqual(self.for_reader - unread - set(seen), set(), steps)
         (state,) = (each for each in ask("unread", final=True)["conversations"] if each["name"] == "geral")
         marked = set(state.get("marked", ()))
-        self.assertEqual([count, state.get("count", 0)], [len(unread | marked)] * 2, steps)
+        self.assertEqual(state.get("count", 0), len(unread | marked), steps)
+        self.assertEqual(count, len((unread - (self.replies - self.for_reader)) | marked), steps)
 
     def write(self):
         rng = self.rng
@@ -281,3 +282,5 @@ class TeamReaderTests(FeedTestCase):
             text = "@all look"
         seq = self.done("publish", **who, channel="geral", message=text, **fields)["seq"]
         self.posts.append((seq, who["user"]))
+        if fields:
+            self.replies.add(seq)

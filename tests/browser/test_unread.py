@@ -92,13 +92,12 @@ class UnreadTests(BrowserCase):
         ana.find("#newest.up").click()
         self.wait_for_unread("#prova", 0)
 
-        self.publish("geral", ["1 " + "word " * 700 + "@ana look"])
+        self.publish("geral", ["1 " + "word " * 3000 + "@ana look " + "word " * 3000])
+        self.wait_for_unread("#geral", 1)
         self.go("#geral")
-        ana.find(".unfold")
-        ana.expect(lambda: self.unread("#geral")).to_remain(1)
-        ana.find(".unfold").click()
-        ana.run("list.querySelector('mark').scrollIntoView()")
         self.wait_for_unread("#geral", 0)
+        name = "const { top } = list.querySelector('mark').getBoundingClientRect();"
+        ana.expect(lambda: ana.run(f"{name} return top > 0 && top < innerHeight")).to_equal(True)
         self.check_mention_in_a_wide_table_is_read_only_when_its_column_was_seen()
 
     def check_mention_in_a_wide_table_is_read_only_when_its_column_was_seen(self):

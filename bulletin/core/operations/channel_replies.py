@@ -90,6 +90,7 @@ class ConversationState:
     :param marked_posts: for each of ``marked``, the post at which it was marked. Empty if all of them were
         marked at their first posts.
     :param to_all: if the request has ``named``, those of ``mentions`` that mention everybody.
+    :param replies: if the request has ``replies``, the unread replies in threads, in the form of ``ranges``.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -105,6 +106,7 @@ class ConversationState:
     named: Annotated[tuple[int, ...], Field("named", list_of(_COUNT), ())] = ()
     marked_posts: Annotated[tuple[int, ...], Field("marked_posts", list_of(_COUNT), ())] = ()
     to_all: Annotated[tuple[int, ...], Field("to_all", list_of(_COUNT), ())] = ()
+    replies: Annotated[tuple[int, ...], Field("replies", _many_counts, ())] = ()
 
 
 @value
@@ -141,9 +143,11 @@ class MentionReport(Reply):
     :param unreachable: the mentioned users who may not read the channel, or were removed from the board.
     :param unknown: the words after an ``@`` that are nobody's name.
     :param all_denied: whether the text has ``@all`` although its author may not use that in the channel.
+    :param all_count: how many other people the text's ``@all`` reaches, including those who muted the channel.
     """
 
     reached: Annotated[tuple[str, ...], Field("alcancados reached", _NAMES)]
     unreachable: Annotated[tuple[str, ...], Field("sem_acesso unreachable", _NAMES)]
     unknown: Annotated[tuple[str, ...], Field("desconhecidos unknown", list_of(validation.message))]
     all_denied: Annotated[bool, Field("todos_negado all_denied", FLAG)]
+    all_count: Annotated[int | None, Field("total_todos all_count", _COUNT, None)] = None

@@ -174,6 +174,7 @@ class CountUnread(Query[UnreadChannels]):
     :param positions: with ``final``, read positions that the board lacks. Each is a line
         ``THREAD GENERATION SEQ NAME``, in which the thread ``-`` is the whole conversation.
     :param named: with ``final``, whether to say which mentions have the user's name.
+    :param replies: with ``final``, on a team's board, whether to say which unread posts are replies.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -182,6 +183,7 @@ class CountUnread(Query[UnreadChannels]):
     final: Annotated[bool, Field("final", is_true, default=False)] = False
     positions: Annotated[str, POSITIONS] = ""
     named: Annotated[bool, Field("nominais named", is_true, default=False)] = False
+    replies: Annotated[bool, Field("respostas replies", is_true, default=False)] = False
 
 
 @operation("conferir mencoes", "check_mentions", budget=budgets.LOOKUP, safe=False)

@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any, Final
 
@@ -96,14 +96,15 @@ def unread_in_channels(
     skipped: defaultdict[int, list[int]] = defaultdict(list)
     mentions: defaultdict[int, dict[int, int]] = defaultdict(dict)
     blocked: defaultdict[int, list[int]] = defaultdict(list)
+    replies: defaultdict[int, list[int]] = defaultdict(list)
     named: set[int] = set()
     to_all: set[int] = set()
     if index is not None:
         candidates = _candidate_ranges(state, first)
-        for key in _from_blocked(index, state.mentions, candidates):
-            blocked[key >> SEQ_BITS].append(key & SEQ_MAX)
-        for key in _uncounted(index, state, first, candidates):
-            skipped[key >> SEQ_BITS].append(key & SEQ_MAX)
+        blocked = _by_channel(_from_blocked(index, state.mentions, candidates))
+        skipped = _by_channel(_uncounted(index, state, first, candidates))
+        if state.with_replies:
+            replies = _by_channel(index.query(uncounted.replies_between, candidates))
         selection = attrs.evolve(state.mentions, positions=frozenset(read.items()))
         behind = {channel.stream for channel in state.channels if read[channel.stream] < channel.last}
         roots = index.query(recipient_index.unread, selection, behind, limit)
@@ -125,7 +126,18 @@ def unread_in_channels(
         generation, silent = (channel.position or (0,))[0], frozenset(blocked.get(number, ()))
         by_name = tuple(seq for seq in for_user if post_key(number, seq) in named)
         for_all = tuple(seq for seq in for_user if post_key(number, seq) in to_all)
-        yield UnreadPosts(channel.name, generation, read[number], ranges, for_user, silent, by_name, for_all)
+        in_threads = union((), set(replies[number]).difference(skipped[number]))
+        yield UnreadPosts(
+            channel.name, generation, read[number], ranges, for_user, silent, by_name, for_all, in_threads
+        )
+
+
+def _by_channel(keys: Iterable[int]) -> defaultdict[int, list[int]]:
+    """Map the number of each stream to the ``seq`` of those of its posts that have these keys."""
+    seqs: defaultdict[int, list[int]] = defaultdict(list)
+    for key in keys:
+        seqs[key >> SEQ_BITS].append(key & SEQ_MAX)
+    return seqs
 
 
 def _calls(

@@ -37,3 +37,12 @@ def replies_in(connection: apsw.Connection, threads: Iterable[tuple[int, int, in
             AND replies.key BETWEEN thread.value ->> 1 AND thread.value ->> 2 LIMIT 0 + ?2)"""
     keys: Any = connection.execute(statement, (json.dumps(list(threads)), UNCOUNTED_MAX)).get
     return list(json.loads(keys))
+
+
+def replies_between(connection: apsw.Connection, ranges: Iterable[tuple[int, int]]) -> list[int]:
+    """Return the keys of the undeleted replies within pairs of a first and a last key."""
+    statement = """SELECT json_group_array(key) FROM (
+        SELECT replies.key FROM json_each(?1) AS run CROSS JOIN replies
+        WHERE replies.key BETWEEN run.value ->> 0 AND run.value ->> 1 AND NOT deleted LIMIT 0 + ?2)"""
+    keys: Any = connection.execute(statement, (json.dumps(list(ranges)), UNCOUNTED_MAX)).get
+    return list(json.loads(keys))

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { load, newStore, post, reply } from './page.js';
+import { load, message as privateMessage, newStore, post, reply } from './page.js';
 
 const {
-  LIST, NextUnread, Posts, THREADS_PER_USER_MAX, ThreadLines, findTeachersIn, hue, namesUser, rows, shareHues,
+  LIST, Mentions, NextUnread, Posts, THREADS_PER_USER_MAX, ThreadLines, findTeachersIn, hue, namesUser, rows,
+  shareHues,
 } = await load(
   'basics/text', 'features/sidebar/next-unread', 'model/formatting/mention', 'model/names/hues',
-  'model/names/teachers', 'model/places', 'model/posts', 'basics/limits', 'state/thread-lines',
+  'model/names/teachers', 'model/places', 'model/posts', 'basics/limits', 'state/home/mentions', 'state/thread-lines',
 );
 
 const NAME = '#Área 1';
@@ -161,6 +162,43 @@ test('channels that stay unread take turns with a half-read thread', () => {
     way.push(next.find(['#a', NAME, '#z'], way.at(-1), 1));
   }
   assert.deepEqual(way.map(({ name, root }) => root ?? name), [1, '#z', '#a', 1, '#z', '#a']);
+});
+
+test('the way begins with private messages, then what is for the reader, then the starred channels', () => {
+  const { store } = visit([post(9)], { ranges: [5, 5], mentions: [5], roots: [1] });
+  store.settings.canal_favorito = { starred: true };
+  for (const [channel, attention] of [['alerts', 0], ['starred', 0], ['with-mention', 1]]) {
+    store.apply({ event: 'post', post: post(1, { channel }), attention });
+  }
+  store.apply({ event: 'post', post: privateMessage(1), attention: 3 });
+  const [next, listed] = [new NextUnread(store), ['#alerts', NAME, '#starred', '#with-mention', '@Zé Sá Jr']];
+  const way = [next.find(listed, {}, 1)];
+  while (way.length < 5) {
+    next.visit(way.at(-1).name, way.at(-1).root);
+    way.push(next.find(listed, way.at(-1), 1));
+  }
+  assert.deepEqual(way.map(({ name, root }) => root ?? name),
+    ['@Zé Sá Jr', 1, '#with-mention', '#starred', '#alerts']);
+});
+
+test("replies in a thread that the reader doesn't follow count only in its line", () => {
+  const { store, show, arrive } = visit([post(1), reply(2, 1), reply(3, 1)], { read: 1, replies: [2, 3] });
+  arrive(reply(4, 1));
+  assert.deepEqual([store.unread.count(NAME), show()], [0, ['post 1', 'thread 1: 3']]);
+  arrive(post(5));
+  store.apply({ event: 'post', post: reply(6, 5), attention: 1 });
+  assert.equal(store.unread.count(NAME), 2);
+  store.levels.set(NAME.slice(1), 'tudo');
+  assert.equal(store.unread.count(NAME), 5);
+});
+
+test("Home lists a muted channel's mentions by name, but not its @all", () => {
+  const posts = [post(1, { todos: true }), post(2, { todos: true, mencoes: ['Zé Sá'] })];
+  for (const [avisos, expected] of [[{}, [2, 1]], [{ 'Área 1': 'nada' }, [2]]]) {
+    const mentions = new Mentions(newStore(2, { settings: { avisos }, state: { read: 2 } }));
+    for (const each of posts) mentions.rows.put({ post: each, isListed: true });
+    assert.deepEqual(mentions.threads.map(({ post: { seq } }) => seq), expected);
+  }
 });
 
 test('twelve colleagues have twelve colours, and more share them evenly', () => {

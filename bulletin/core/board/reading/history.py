@@ -128,6 +128,7 @@ class UnreadPosts:
     :param silent: those that can't notify, which are blocked authors' announcements.
     :param named: on request, those of ``mentions`` that have the user's name.
     :param to_all: on request, those of ``mentions`` that mention everybody.
+    :param replies: on request, the replies among the unread posts.
     """
 
     name: str
@@ -138,6 +139,7 @@ class UnreadPosts:
     silent: frozenset[int] = frozenset()
     named: tuple[int, ...] = ()
     to_all: tuple[int, ...] = ()
+    replies: Ranges = ()
 
 
 @value

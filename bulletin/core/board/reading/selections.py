@@ -232,6 +232,7 @@ class UnreadState:
     :param groups: the channels that are group conversations, the most recent first.
     :param erased: the `PageQuery.receivers` of the conversation with erased users.
     :param display_name: the user's display name. If it is empty, `UnreadPosts` lacks `named` and `to_all`.
+    :param with_replies: whether `UnreadPosts` has `replies`.
     """
 
     mentions: ForUser
@@ -243,6 +244,7 @@ class UnreadState:
     groups: tuple[UnreadChannel, ...] = attrs.field(eq=False)
     erased: Container[str] = attrs.field(default=(), eq=False)
     display_name: str = ""
+    with_replies: bool = False
 
 
 @value

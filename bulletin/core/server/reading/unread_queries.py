@@ -33,8 +33,10 @@ from bulletin.core.board.settings import (
     MARKED_UNREAD,
     NOTIFY,
     NOTIFY_NONE,
+    PURPOSE,
     READ_GENERATION,
     READ_POSITION,
+    TEAM,
     THREAD_READ,
     Setting,
 )
@@ -163,6 +165,7 @@ def _unread_state(
         tuple(sorted(groups, key=lambda group: -streams[group.name].received)),
         erased_receivers(board, request, user),
         display_name=settings.users.display_name(user) if query.named else "",
+        with_replies=query.replies and settings.get(PURPOSE) == TEAM,
     )
 
 
@@ -324,6 +327,7 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
                 found.named,
                 () if marked == marked_posts else marked_posts,
                 found.to_all,
+                tuple(chain(*found.replies)),
             )
         )
     latest: Any = tuple(

@@ -401,6 +401,18 @@ class TeamTests(ThreadCase):
         self.assertEqual((len(plain["mentions"]), "named" in plain), (7, False))
         self.assertEqual(asked, plain | {"named": named, "to_all": [to_all, named[-1]]})
 
+    def test_a_teams_unread_replies_are_told_apart_only_on_request(self):
+        root = self.say(self.ana, "pergunta")
+        first, second = (self.say(self.ana, text, reply=root) for text in ("um", "dois"))
+        self.say(self.dora, "outra pergunta")
+        last = self.say(self.dora, "três", reply=root)
+        (before,) = self.done("unread", **self.bia, final=True, replies=True)["conversations"]
+        self.change(self.ana, "finalidade", "equipe")
+        (plain,) = self.done("unread", **self.bia, final=True)["conversations"]
+        (asked,) = self.done("unread", **self.bia, final=True, replies=True)["conversations"]
+        self.assertEqual((plain, plain["count"]), (before, 5))
+        self.assertEqual(asked, plain | {"replies": [first, second, last, last]})
+
 
 class TeamChannelTests(ThreadCase):
     def setUp(self):

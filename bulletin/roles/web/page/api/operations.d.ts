@@ -938,7 +938,8 @@ declare namespace Requests {
     & May<'descontadas' | 'uncounted', boolean>
     & May<'final', boolean>
     & May<'posicoes' | 'positions', string>
-    & May<'nominais' | 'named', boolean>;
+    & May<'nominais' | 'named', boolean>
+    & May<'respostas' | 'replies', boolean>;
   type Unschedule =
     & May<'user', string>
     & Must<'numero' | 'number', number>
@@ -1171,6 +1172,7 @@ declare namespace Replies {
     named?: number[];
     marked_posts?: number[];
     to_all?: number[];
+    replies?: number[];
   }
   interface Delivery {
     events: BoardEvent[];
@@ -1369,6 +1371,8 @@ declare namespace Replies {
     unknown: string[];
     todos_negado: boolean;
     all_denied: boolean;
+    total_todos?: number;
+    all_count?: number;
   }
   interface MovePreview {
     ganham: string[];

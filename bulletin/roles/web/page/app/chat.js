@@ -32,7 +32,7 @@ import { Search } from '../features/inbox/search.js';
 import { openCard } from '../features/person/person-card.js';
 import { createPoll } from '../features/polls/create.js';
 import { QuestionPrompt } from '../features/questions/prompt.js';
-import { NextUnread } from '../features/sidebar/next-unread.js';
+import { NextUnread, isPrivate } from '../features/sidebar/next-unread.js';
 import { say as sayOfCatchUp } from '../features/sidebar/sentences.js';
 import { Sidebar } from '../features/sidebar/sidebar.js';
 import { ThreadButtons } from '../features/threads/buttons.js';
@@ -406,15 +406,16 @@ export class Chat {
     else navigate(hash);
   }
 
-  #findUnread(step) {
+  #findUnread(step, skips) {
     const { name, chain } = this.conversation ?? {};
     if (name) this.nextUnread.visit(name, chain?.first);
-    return this.nextUnread.find(this.sidebar.names(), { name, root: chain?.first }, step);
+    return this.nextUnread.find(this.sidebar.names(), { name, root: chain?.first }, step, skips);
   }
 
   /** Returns the place to which a button "Next unread" leads, with its label, or null. */
   #offeredUnread() {
-    const { name, root } = this.#findUnread(1);
+    // Only a team's button leads to conversations. Elsewhere, a private one must not hide the waiting threads.
+    const { name, root } = this.#findUnread(1, (each) => !isTeam() && isPrivate(this.board, each));
     if (!root && (!isTeam() || name === HOME)) return null;
     return { name, root, label: sayOfCatchUp(root ? 'nextThread' : 'nextUnread', { name: this.board.shown(name) }) };
   }

@@ -10,6 +10,17 @@ export const fromBounds = (bounds = []) =>
 /** @type {(ranges: Ranges) => number} */
 export const sizeOf = (ranges) => ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 
+/** @type {(first: Ranges, second: Ranges) => number} Counts the numbers that are in both. */
+export const sizeOfOverlap = (first, second) => {
+  let [size, i, j] = [0, 0, 0];
+  while (i < first.length && j < second.length) {
+    size += Math.max(0, Math.min(first[i][1], second[j][1]) - Math.max(first[i][0], second[j][0]) + 1);
+    if (first[i][1] < second[j][1]) i += 1;
+    else j += 1;
+  }
+  return size;
+};
+
 /** @type {(ranges: Ranges, from: number, to?: number) => boolean} */
 export const overlaps = (ranges, from, to = from) =>
   ranges.some(([first, last]) => first <= to && from <= last);

@@ -227,7 +227,17 @@ export class Conversation {
         else this.toBeginning().catch(ignoreRefusal);
       }
       this.moved();
+      if (number || readTo !== null) this.#showUnfoldedMention(number);
     });
+  }
+
+  /** Scrolls to the reader's name, if the view opens at a post that had it folded away. No other post is skipped. */
+  #showUnfoldedMention(linked) {
+    const { board, reading } = this;
+    const seq = linked ?? this.posts.items.find((post) => board.unread.has(post))?.seq;
+    if (!reading.unfolded.has(seq)) return;
+    this.log.toMention(`post ${seq}`);
+    this.moved();
   }
 
   /** The range to read next, if the unread posts begin before this page. A private conversation can only be searched backwards. */

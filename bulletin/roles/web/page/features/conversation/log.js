@@ -258,6 +258,20 @@ export class Log {
     };
   }
 
+  /** Shows all of a shortened post, and keeps its beginning in place. */
+  unfoldText(key) {
+    this.list.querySelector(`:scope > [data-key='${key}'] .text`)?.unfold();
+    this.following &&= this.isAtEnd();
+  }
+
+  /** Scrolls down to a post's first mention of the reader, if that is below the screen. */
+  toMention(key) {
+    const mark = this.list.querySelector(`:scope > [data-key='${key}'] .text mark`);
+    if (!mark || this.#top(mark) + mark.offsetHeight <= this.height()) return;
+    this.scroller.scrollTop += this.#top(mark) - this.height() / 2;
+    this.following = this.below() < 1;
+  }
+
   #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];
 
   #firstInView = (posts) => bisect(posts, (post) => this.#top(post) + post.offsetHeight > 0);
@@ -461,11 +475,15 @@ function formatted(text, context, isUnfolded) {
   if (short !== all && !result.lastChild?.querySelector?.('.unfold')) {
     result.append('… ', element('button', { type: 'button', className: 'plain unfold' }, say('showAll')));
   }
+  result.unfold = () => {
+    result.isUnfolded = true;
+    fill(all);
+    render(result);
+  };
   for (const button of result.querySelectorAll('.unfold')) {
     button.onclick = () => {
-      result.isUnfolded = true;
-      fill(all);
-      render(result).closest('.post')?.focus({ preventScroll: true });
+      result.unfold();
+      result.closest('.post')?.focus({ preventScroll: true });
     };
   }
   return result;

@@ -35,6 +35,8 @@ export class Reading {
   #held = null;
   /** @type {Map<number, {hasBeginning: boolean, hasName: boolean}>} What was seen of the unread mentions. */
   #sights = new Map();
+  /** @type {Set<number>} The posts that were unfolded because their shortened text lacked the user's name. */
+  unfolded = new Set();
 
   /**
    * @param {object} conversation
@@ -60,7 +62,8 @@ export class Reading {
     this.isThreaded = isThreaded;
     const [held, position, heldChain] = JSON.parse(session.get(HOLD) ?? '[]');
     // A marked reply may have been read in its thread since.
-    if (held !== name || (board.isLoaded && !board.unread.count(name))) endHold();
+    const isRead = !board.unread.count(name) && !board.unread.posts.get(name)?.others.length;
+    if (held !== name || (board.isLoaded && isRead)) endHold();
     else if (!chain || chain.seq === heldChain) this.#hold(position);
   }
 
@@ -130,15 +133,23 @@ export class Reading {
 
   /**
    * Notes what the screen shows of an unread post for the user, and returns whether they have seen its text.
-   * That takes its beginning and their name, which in a long post may be screens apart, or folded away.
+   * That takes its beginning and their name, which in a long post may be screens apart.
+   * If the name is folded away, the post is unfolded.
    * @param {Post} post
    */
   #hasSeenText(post) {
-    const { beginning, mention, isShortened } = this.log.sightOf(`post ${place(post)}`);
-    const mayHideName = isShortened && (post.todos || namesUser(post, this.board.user));
+    const key = `post ${place(post)}`;
+    const before = this.log.sightOf(key);
+    const hidesName =
+      before.isShortened && before.mention === undefined && (post.todos || namesUser(post, this.board.user));
+    if (hidesName) {
+      this.log.unfoldText(key);
+      this.unfolded.add(post.seq);
+    }
+    const { beginning, mention } = hidesName ? this.log.sightOf(key) : before;
     const sight = this.#sights.get(post.seq) ?? { hasBeginning: false, hasName: false };
     sight.hasBeginning ||= beginning;
-    sight.hasName ||= mention ?? !mayHideName;
+    sight.hasName ||= mention ?? true;
     this.#sights.set(post.seq, sight);
     return sight.hasBeginning && sight.hasName;
   }

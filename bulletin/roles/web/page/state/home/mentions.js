@@ -3,6 +3,7 @@
 
 import { read } from '../../api/ask.js';
 import { PAGE_POSTS_MAX } from '../../basics/limits.js';
+import { namesUser } from '../../model/formatting/mention.js';
 import { placeKey, rootOf } from '../../model/places.js';
 import { isForUser } from '../unread/attention.js';
 import { LiveRows, keyOf } from './live-rows.js';
@@ -47,9 +48,12 @@ export class Mentions {
    * The threads are sorted by that rank, and then the newest come first.
    * An archived space's threads are listed as read, because the badges don't count them.
    * Group conversations are left out, read or not, because Home may be on a projector.
+   * So is an `@all` in a muted channel.
    */
   get threads() {
-    const { unread, isArchivedInSpace } = this.store;
+    const { unread, isArchivedInSpace, isMuted, user } = this.store;
+    const isShown = (/** @type {Post} */ post) => !this.store.isGroup(`#${post.channel}`)
+      && !(post.todos && isMuted(post.channel ?? '') && !namesUser(post, user));
     const rank = (/** @type {Post} */ post) => {
       if (!unread.has(post) || isArchivedInSpace(`#${post.channel}`)) return Rank.READ;
       if (unread.isNamed(`#${post.channel}`, post.seq)) return Rank.NAME;
@@ -57,7 +61,7 @@ export class Mentions {
     };
     /** @type {Map<string, Post>} */
     const posts = new Map();
-    for (const post of this.#posts.filter(({ channel }) => !this.store.isGroup(`#${channel}`))) {
+    for (const post of this.#posts.filter(isShown)) {
       const other = posts.get(threadKey(post));
       if (!other || rank(post) >= Math.max(Rank.REPLY, rank(other))) posts.set(threadKey(post), post);
     }

@@ -21,7 +21,8 @@ export const unsavedPositions = ({ unread }) =>
     .join('\n');
 
 /** @param {Store} store */
-export const unreadFields = (store) => ({ user: store.user, final: true, named: true, positions: unsavedPositions(store) });
+export const unreadFields = (store) =>
+  ({ user: store.user, final: true, named: true, replies: true, positions: unsavedPositions(store) });
 
 /** @param {Store} store */
 export const fetchUnread = (store) =>

@@ -9,7 +9,7 @@ import {
   LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf,
 } from '../../model/places.js';
 import { isReminder } from '../../model/posts.js';
-import { fromBounds, overlaps, sizeOf, withNumber, without } from '../../model/ranges.js';
+import { fromBounds, overlaps, sizeOf, sizeOfOverlap, withNumber, without } from '../../model/ranges.js';
 import { isForUser, notifies } from './attention.js';
 import { Positions } from './positions.js';
 
@@ -19,6 +19,8 @@ const LIVE_ROOTS_MAX = 2000;
  * @typedef {object} UnreadPosts
  * @property {Map<number, number | undefined>} mentions Those meant for the user, with their threads' roots.
  * @property {import('../../model/ranges.js').Ranges} others
+ * @property {import('../../model/ranges.js').Ranges} [replies] Includes the replies among `others`, on a
+ *   team's board.
  * @property {Set<number>} [named] Includes those of `mentions` that have the user's name.
  * @property {Set<number>} [toAll] Includes those of `mentions` that mention everybody.
  * @property {number[]} [marked] The threads that the user has marked as unread.
@@ -40,6 +42,8 @@ export class Unread {
   #liveRoots = new Map();
   /** The thread whose position is moving past loaded posts only, so that the board need not count. */
   #readInFull = '';
+  /** @type {Map<string, number>} In each team's channel, the post that was last marked as unread here. */
+  #markedPosts = new Map();
 
   /**
    * @param {import('../store.js').Store} store
@@ -74,12 +78,13 @@ export class Unread {
     }), (key) => parsePlace(key).root === undefined && this.positions.all.get(key) === asked.get(key));
     this.posts = new Map(
       [...states].map(([name, {
-        read, ranges = [], mentions = [], roots = [], marked = [], named, to_all: toAll,
+        read, ranges = [], mentions = [], roots = [], marked = [], named, to_all: toAll, replies,
       }]) => [
         name,
         {
           mentions: new Map(mentions.map((seq, index) => [seq, roots[index]])),
           others: mentions.reduce((rest, seq) => without(rest, seq), fromBounds(ranges)),
+          replies: fromBounds(replies),
           named: new Set(named),
           toAll: new Set(toAll),
           marked,
@@ -205,6 +210,7 @@ export class Unread {
     if (this.#isCovered(name, seq, root)) return false;
     if (isMention ?? wasMention) unread.mentions.set(seq, root);
     else unread.others = withNumber(unread.others, seq);
+    if (post.responde && this.store.foldsReplies(name)) unread.replies = withNumber(unread.replies ?? [], seq);
     if (namesUser(post, this.store.user)) (unread.named ??= new Set()).add(seq);
     else unread.named?.delete(seq);
     if (post.todos) (unread.toAll ??= new Set()).add(seq);
@@ -325,6 +331,7 @@ export class Unread {
       .map((each) => placeKey(name, each))
       .filter((key) => positions.seq(key) >= post.seq);
     positions.merge(covering.map((key) => [key, [positions.get(key)[0] + 1, post.seq - 1, false]]));
+    this.#markedPosts.set(name, post.seq);
     this.#put(post);
     this.store.signal({ event: 'unread', name });
   }
@@ -386,6 +393,7 @@ export class Unread {
   #prune(name) {
     const unread = this.#of(name);
     unread.others = without(unread.others, 0, this.readTo(name, LIST));
+    unread.replies &&= without(unread.replies, 0, this.readTo(name));
     for (const [seq, root] of unread.mentions) {
       if (this.#isCovered(name, seq, root)) unread.mentions.delete(seq);
     }
@@ -469,9 +477,20 @@ export class Unread {
   #countsChatter = (name) =>
     this.#isCounted(name) && (!this.store.isArchived(name) || this.store.announcements.has(name.slice(1)));
 
+  /**
+   * Counts the posts that are not meant for the user. In a team's channel, the replies among them appear only
+   * in their threads' lines, unless the user has marked one as unread, or asked to be notified of everything.
+   * @param {string} name
+   */
+  #countOthers(name) {
+    const { others = [], replies = [] } = this.posts.get(name) ?? {};
+    const omitsReplies = this.store.foldsReplies(name) && this.store.levels.get(name.slice(1)) !== EVERYTHING
+      && !overlaps(others, this.#markedPosts.get(name) ?? 0);
+    return sizeOf(others) - (omitsReplies ? sizeOfOverlap(others, replies) : 0);
+  }
+
   /** @type {(name: string) => number} */
-  countPosts = (name) =>
-    this.mentions(name).size + (this.#countsChatter(name) ? sizeOf(this.posts.get(name)?.others ?? []) : 0);
+  countPosts = (name) => this.mentions(name).size + (this.#countsChatter(name) ? this.#countOthers(name) : 0);
 
   /** @type {(name: string) => number} A thread that is marked as unread counts as its first post. */
   count = (name) => {
