@@ -3,9 +3,8 @@
 from typing import Final
 
 from bulletin.core.board.access.guests import Sight
-from bulletin.core.board.access.permissions import may_mention_all, may_read
-from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.access.permissions import may_mention_all
+from bulletin.core.board.access.reach import count_everyone, is_reachable
 from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import (
     Listed,
@@ -99,22 +98,13 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
     if seen != mentions.users:  # To a guest, the name of a hidden person is nobody's.
         shown = {user: board.names.shown.get(user, "") for user in seen}
         mentions = find_mentions(query.text, NameIndex.of(shown))
-    reached = {
-        user
-        for user in mentions.users
-        if not (settings.users.is_banned(user) or settings.webhooks.has_name(user))
-        and not settings.guests.has_ended(user, request.time)
-        and may_read(
-            settings,
-            user,
-            AuthMethod.TOKEN if settings.users.has_password(user) else AuthMethod.UNAUTHENTICATED,
-            StreamKind.CHANNEL,
-            query.channel,
-        )
-    }
+    reached = {user for user in mentions.users if is_reachable(settings, user, query.channel, request.time)}
+    may_call = may_mention_all(settings, request.user, request.auth_method, query.channel)
+    calls_all = mentions.everyone and may_call
     return MentionReport(
         tuple(sorted(reached)),
         tuple(sorted(mentions.users - reached)),
         mentions.unknown,
-        mentions.everyone and not may_mention_all(settings, request.user, request.auth_method, query.channel),
+        mentions.everyone and not may_call,
+        count_everyone(board, query.channel, request.user, request.time) if calls_all else None,
     )

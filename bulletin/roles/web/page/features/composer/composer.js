@@ -26,6 +26,7 @@ import { FollowUpOptions } from '../questions/follow-up.js';
 import { warnOfNamedLinks } from '../questions/named-links.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
+import { CrowdCheck } from './crowd.js';
 import { formulaPreview } from './formula-preview.js';
 import { fittedLabel } from './placeholder.js';
 import { prepareInTurn } from './prepare.js';
@@ -63,6 +64,8 @@ export class Composer {
         this.focus(); // the button is about to go
       },
     });
+    this.crowd = new CrowdCheck(this.board);
+    this.isCounting = false; // a draft waits for the number of people whom its @all reaches
     this.edits = new Edits(user);
     this.editing = null; // the edit that the field shows
     this.name = this.chain = this.draft = null;
@@ -343,8 +346,26 @@ export class Composer {
     this.chainLoaded();
     const { title, text } = this.drafts.get(this.draft);
     const isCommand = REMIND_COMMAND.test(title || text);
-    if (isCommand || isForLater) this.#askForTime(this.draft, isCommand, isForLater);
-    else this.#sendDraft(this.draft);
+    if (isCommand) this.#askForTime(this.draft, isCommand, isForLater);
+    else this.#checkCrowd((place) => (isForLater ? this.#askForTime(place, false, true) : this.#sendDraft(place)));
+  }
+
+  /** Returns a promise of how many people the open draft's @all reaches, or null if that needs no question. */
+  #countCrowd() {
+    const { audience, title, text } = this.drafts.get(this.draft);
+    return audience === 'named' ? this.crowd.count(this.name, `${title}\n${text}`) : null;
+  }
+
+  /** Calls proceed(place) for the open draft, unless the user decides not to mention a crowd. */
+  async #checkCrowd(proceed) {
+    if (this.isCounting) return;
+    const { name, draft: place } = this;
+    const counting = this.#countCrowd();
+    if (!counting) return proceed(place);
+    this.isCounting = true;
+    const count = await counting.finally(() => (this.isCounting = false));
+    // The browser's Back button works behind a dialog. A draft that was left stays a draft.
+    if (place === this.draft) this.crowd.confirm(name, count, () => place === this.draft && proceed(place));
   }
 
   async #askForTime(place, isCommand, isForLater) {
@@ -383,6 +404,7 @@ export class Composer {
   #changed() {
     this.#store();
     this.#fitText();
+    if (!this.editing) this.#countCrowd();
   }
 
   /** Updates what depends on the field's text. */

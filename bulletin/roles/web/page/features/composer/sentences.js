@@ -8,6 +8,9 @@ export const say = sentenceTable({
   describe: 'Describe',
   removed: 'Removed: {name}',
   answering: 'Replying to',
+  crowdQuestion: 'Notify {count} people?',
+  crowdHelp: 'This post mentions everybody in {name}. To reach fewer people, mention them by name.',
+  crowdSend: 'Notify everybody',
   editCancelled: 'Edit cancelled',
   editEnded: 'Edit finished',
 });
