@@ -490,7 +490,11 @@ class Reason(Enum):
     NOT_A_POLL = ("sem_enquete", N_("This post is not a poll, or was deleted. Check its number."))
     NO_SUCH_OPTION = ("opcao", N_("The poll has no such option. Choose one that it lists."))
     SINGLE_CHOICE = ("uma_opcao", N_("This poll accepts only one answer. Choose one option."))
-    POLL_CLOSED = ("enquete_encerrada", N_("This poll is closed. Its author or a moderator can reopen it."))
+    POLL_CLOSED = (
+        "enquete_encerrada",
+        N_("This poll is closed. Whoever closed it, or a moderator, can reopen it."),
+    )
+    POLL_LOCKED = ("enquete_travada", N_("A moderator has closed this poll. Ask a moderator to reopen it."))
     POLL_NOT_EDITABLE = ("enquete", N_("A poll cannot be edited. Delete it and create another one."))
     TOO_MANY_SAVED = (
         "salvas_demais",

@@ -57,6 +57,7 @@ class Poll:
     :param voters: the number of voters, of whom ``votes`` may lack some in a very large poll.
     :param votes: each voter with the numbers of the options that they chose, from 1.
     :param closed: whether its votes are frozen.
+    :param locked: whether the channel's staff have closed it, so that only they can reopen it.
     """
 
     question: str
@@ -66,6 +67,7 @@ class Poll:
     voters: int
     votes: Votes
     closed: bool = False
+    locked: bool = False
 
 
 @value

@@ -14,6 +14,7 @@ from bulletin.core.board.settings import (
     MAY_INVITE,
     POLL,
     POLL_CLOSED,
+    POLL_LOCKED,
     PURPOSE,
     PURPOSES_WITH_TEACHERS,
     REACTION,
@@ -69,13 +70,14 @@ def complete_post(board: BoardState, post: Post, voter: str = "", summary_for: s
     if post.deleted or not (ids or reactions or poll or resolved):
         return post
     listed, counts = settings.reactions.read(key, summary_for)
-    is_closed = settings.get(POLL_CLOSED, key) is not None
+    closed, locked = bool(settings.get(POLL_CLOSED, key)), bool(settings.get(POLL_LOCKED, key))
     return attrs.evolve(
         post,
         files=settings.files.files_at(post.stream, post.seq),
         reactions=listed,
         reaction_counts=counts,
-        poll=poll and read_poll(post.message, poll, settings.get_all(VOTE, key), voter, closed=is_closed),
+        poll=poll
+        and read_poll(post.message, poll, settings.get_all(VOTE, key), voter, closed=closed, locked=locked),
         resolved=resolved,
         accepted=settings.posts.accepted_answer(post.stream, post.seq),
         accepted_by=settings.posts.accepted_by(post.stream, post.seq),

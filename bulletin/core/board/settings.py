@@ -871,6 +871,11 @@ POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
 POLL_CLOSED: Final = declare("enquete_encerrada", Scope.POST, Key.NONE, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP)
 
+POLL_LOCKED: Final = declare("enquete_travada poll_locked", Scope.POST, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
+    first_level=27)
+"""Marks a closed poll that its author can't reopen, because the channel's staff have closed it."""
+
 VOTE: Final = declare("voto vote", Scope.POST, Key.USER, internal(list[int]),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.KEY, export=True)], disposable="a vote")

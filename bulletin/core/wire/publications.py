@@ -152,6 +152,7 @@ POLL_FIELDS: Final = (
     ("voters", Field("votantes", _SIZE, english="voters")),
     ("votes", Field("votos", _votes, english="votes", pack=_pack_votes)),
     ("closed", Field("encerrada", FLAG, english="closed", default=False)),
+    ("locked", Field("travada", FLAG, english="locked", default=False)),
 )
 
 

@@ -610,9 +610,12 @@ class BoardModel:
         if not self._has_post(channel, closing.seq):
             return WriteOutcome(Code.NO_SUCH_POST)
         is_author = self._posts[channel][closing.seq - 1].user == requester.user
-        if not (is_author or self.accounts.moderates(requester, channel)):
+        by_staff = self.accounts.moderates(requester, channel)
+        if not (is_author or by_staff):
             return WriteOutcome(Code.FORBIDDEN)
-        refused = self.threads.close_poll((channel, closing.seq), reopens=closing.reopens)
+        refused = self.threads.close_poll(
+            (channel, closing.seq), reopens=closing.reopens, by_staff=by_staff, revision=command.revision
+        )
         return WriteOutcome(refused, seq=0 if refused else closing.seq)
 
     def _open_group(self, requester: Requester, command: Command) -> WriteOutcome:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 import attrs
 
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Poll
 from bulletin.core.errors import Code
 
@@ -30,15 +31,15 @@ class _ModelPoll:
     multiple: bool
     votes: dict[str, tuple[int, ...]] = attrs.Factory(dict)
     is_closed: bool = False
+    is_locked: bool = False
 
     def shown(self) -> Poll:
         question, *lines = self.text.split("\n")
         options = {number: line.removeprefix(f"{number}. ") for number, line in enumerate(lines, 1)}
         counts = tuple(sum(number in vote for vote in self.votes.values()) for number in options)
         votes = tuple(sorted(self.votes.items()))
-        return Poll(
-            question, tuple(options.values()), self.multiple, counts, len(votes), votes, self.is_closed
-        )
+        state = self.is_closed, self.is_locked
+        return Poll(question, tuple(options.values()), self.multiple, counts, len(votes), votes, *state)
 
 
 @attrs.define(eq=False)
@@ -115,10 +116,14 @@ class Threads:
             poll.votes[user] = tuple(choices)
         return None
 
-    def close_poll(self, post: Place, *, reopens: bool) -> Code | None:
+    def close_poll(self, post: Place, *, reopens: bool, by_staff: bool, revision: int) -> Code | None:
         if post not in self._polls:
             return Code.NO_SUCH_POST
-        self._polls[post].is_closed = not reopens
+        poll = self._polls[post]
+        if reopens and poll.is_locked and not by_staff:
+            return Code.FORBIDDEN
+        poll.is_closed = not reopens
+        poll.is_locked = not reopens and (poll.is_locked or (by_staff and revision >= Gate.POLLS_LOCKED))
         return None
 
     def marks_of(self, post: Place) -> Marks:

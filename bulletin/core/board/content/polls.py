@@ -41,7 +41,13 @@ def count_votes(stored: StoredPoll, votes: Mapping[str, list[int]]) -> tuple[int
 
 
 def read_poll(
-    text: str, stored: StoredPoll, votes: Mapping[str, list[int]], voter: str = "", *, closed: bool = False
+    text: str,
+    stored: StoredPoll,
+    votes: Mapping[str, list[int]],
+    voter: str = "",
+    *,
+    closed: bool = False,
+    locked: bool = False,
 ) -> Poll:
     """Return the poll of a post with the result of :func:`poll_text`. Voters are sorted by name.
 
@@ -56,7 +62,7 @@ def read_poll(
         listed.append((user, tuple(votes[user])))
     options = tuple(line.partition(" ")[2] for line in lines)
     counts = count_votes(stored, votes)
-    return Poll(question, options, stored.multiple, counts, len(votes), tuple(listed), closed)
+    return Poll(question, options, stored.multiple, counts, len(votes), tuple(listed), closed, locked)
 
 
 def votes_bytes(votes: Votes) -> int:

@@ -24,7 +24,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import record_reaction_time
 from bulletin.core.board.model import post_key
 from bulletin.core.board.results import AtPost
-from bulletin.core.board.settings import BOT, PINNED, POLL, POLL_CLOSED, REACTION, VOTE
+from bulletin.core.board.settings import BOT, PINNED, POLL, POLL_CLOSED, POLL_LOCKED, REACTION, VOTE
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -173,14 +173,20 @@ def _may_close(settings: BoardSettings, actor: Actor, command: Command, _closing
     return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
 
 
-def _close_poll(board: BoardState, _actor: Actor, command: Command, closing: PollClosing) -> None:
+def _close_poll(board: BoardState, actor: Actor, command: Command, closing: PollClosing) -> None:
     settings, post = board.settings, post_key(command.target, closing.seq)
     if settings.get(POLL, post) is None:
         raise Refusal(Code.NO_SUCH_POST, "enquete", Reason.NOT_A_POLL)
+    is_staff = is_moderator(settings, actor.user, actor.auth, command.target)
     if closing.reopens:
+        if settings.get(POLL_LOCKED, post) and not is_staff:
+            raise Refusal(Code.FORBIDDEN, "enquete", Reason.POLL_LOCKED)
         settings.discard(POLL_CLOSED, post)
-    else:
-        settings.set(POLL_CLOSED, post, "", True)
+        settings.discard(POLL_LOCKED, post)
+        return
+    settings.set(POLL_CLOSED, post, "", True)
+    if is_staff and actor.revision >= Gate.POLLS_LOCKED:
+        settings.set(POLL_LOCKED, post, "", True)
 
 
 CLOSE_POLL: Final = CommandRule(

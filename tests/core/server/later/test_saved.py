@@ -149,6 +149,18 @@ class ClosedPollTests(LaterCase):
         self.done("close_poll", **self.ana, **poll, reopen=True)
         self.done("vote", **caio, **poll, options=[2])
 
+    def test_only_the_staff_reopen_what_the_staff_have_closed(self):
+        self.done("poll", **self.bia, **HERE, question="Quando?", options=["hoje", "nunca"])
+        poll = HERE | {"seq": 1}
+        for closers in [self.ana], [self.ana, self.bia], [self.bia, self.ana]:
+            for closer in closers:
+                self.done("close_poll", **closer, **poll)
+            self.assertTrue(self.done("history", **HERE)["messages"][0]["enquete"]["travada"])
+            self.assertEqual(self.reason("close_poll", **self.bia, **poll, reopen=True), "enquete_travada")
+            self.done("close_poll", **self.ana, **poll, reopen=True)
+            self.done("close_poll", **self.bia, **poll)
+            self.done("close_poll", **self.bia, **poll, reopen=True)
+
     def test_only_a_poll_is_closed(self):
         self.done("publish", **self.ana, **HERE, message="oi")
         self.assertEqual(self.reason("close_poll", **self.ana, **HERE, seq=1), "sem_enquete")

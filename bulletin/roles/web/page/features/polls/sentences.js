@@ -14,6 +14,7 @@ export const say = sentenceTable({
   chooseSeveral: 'Choose one or more.',
   isPublic: 'Everybody sees who voted for what.',
   closed: 'This poll is closed.',
+  locked: 'A moderator has closed this poll.',
   close: 'Close poll',
   reopen: 'Reopen poll',
   noVoters: 'No votes yet',

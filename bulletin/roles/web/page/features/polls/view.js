@@ -93,8 +93,8 @@ class PollView {
   update(post, context) {
     this.post = post;
     this.context = context;
-    const { contagens, votantes, varias, encerrada: isClosed = false } = post.enquete;
-    const help = isClosed ? say('closed') : `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`;
+    const { contagens, votantes, varias, encerrada: isClosed = false, travada: isLocked } = post.enquete;
+    const help = isClosed ? say(isLocked ? 'locked' : 'closed') : `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`;
     patch(this.#help, { textContent: help });
     const onclick = (!context.archived && context.pollSwitch(post)) || null;
     patch(this.#switch, { hidden: !onclick, textContent: say(isClosed ? 'reopen' : 'close'), onclick });
