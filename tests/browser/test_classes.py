@@ -98,9 +98,14 @@ class ClassesTests(SchoolCase):
         head = self.head
         click(head, "#person-classes", "#tick-all", "#hand-over", "#substitute [value=rui]")
         click(head, "#predecessor-leaves")
+        head.find("#predecessor-links")
+        self.write("marta", "create_link", kind="join", space="Física 7A", key="k" * 22)
         self.check_screen(head, "substitute")
         self.confirm()
         self.assertEqual(self.spaces("role", member="marta"), {})
+        (link,) = self.write("rui", "links", space="Física 7A")["links"]
+        self.assertEqual(link["creator"], "rui")
+        self.write("rui", "revoke_link", space="Física 7A", link=link["id"])
         click(head, "#step-back", "#remove-person")
         head.find("#remove-delete")
         head.expect_all("#last-teacher").to_be_absent()

@@ -193,6 +193,7 @@ class SetRoles(Write[RolesChanged]):
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
     :param keeps_webhooks: whether the webhooks that the removed and demoted users have created in the space stay.
+    :param keeps_links: whether their join links pass to an owner, as if they had left by choice.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -204,11 +205,16 @@ class SetRoles(Write[RolesChanged]):
     adopts: Annotated[bool, Field("adotar adopt", is_true, default=False)] = False
     resets: Annotated[bool, Field("redefinir reset", is_true, default=False)] = False
     keeps_webhooks: Annotated[bool, KEEP_WEBHOOKS] = False
+    keeps_links: Annotated[bool, Field("manter_links keep_links", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 27 if self.keeps_links else super().first_level()
 
     def draft(self) -> Draft:
-        return spaces.CHANGE_ROSTER.draft(
-            self.space, spaces.RosterChange(role_pairs(self), self.adopts, self.resets, self.keeps_webhooks)
+        change = spaces.RosterChange(
+            role_pairs(self), self.adopts, self.resets, self.keeps_webhooks, self.keeps_links
         )
+        return spaces.CHANGE_ROSTER.draft(self.space, change)
 
     def names(self) -> Sequence[NameUse]:
         return [ChannelName(self.space, "espaco")]

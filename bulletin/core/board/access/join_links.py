@@ -95,15 +95,25 @@ def heir_of(settings: BoardSettings, link: JoinLink, roles: Mapping[str, object]
     return min((user for user in owners if _may_invite(settings, user)), default="")
 
 
-def pass_on_links(settings: BoardSettings, actor: Actor, space: str, changes: Mapping[str, object]) -> None:
-    """Give the actor's links to an heir, if these changes of roles take the actor off the space's staff."""
-    if changes.get(actor.user, OWNER) in (OWNER, MODERATOR):
-        return
+def pass_on_links(
+    settings: BoardSettings,
+    actor: Actor,
+    space: str,
+    changes: Mapping[str, object],
+    *,
+    of_others: bool = False,
+) -> None:
+    """Give the actor's links to an heir, if these changes of roles take the actor off the space's staff.
+
+    :param of_others: whether that also holds for everybody else whom the changes take off the staff.
+    """
+    is_handover = of_others and actor.revision >= Gate.JOIN_LINKS_HANDED_OVER
     for link in join_links(settings, space):
-        if link.creator != actor.user:
+        leaves = changes.get(link.creator, OWNER) not in (OWNER, MODERATOR)
+        if not (leaves and (is_handover or link.creator == actor.user)):
             continue
         heir = heir_of(settings, link, {**settings.roles.roles_in(space), **changes}, actor.revision)
-        if heir not in ("", actor.user):
+        if heir not in ("", link.creator):
             link._replace(creator=heir).store(settings)
             settings.set(INHERITED_LINK, space, link.id, True)
 

@@ -111,12 +111,14 @@ class RosterChange(Payload):
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.
     :param keeps_webhooks: whether the webhooks of the removed and demoted users stay.
+    :param keeps_links: whether their join links pass to an owner.
     """
 
     roles: Sequence[Any]
     adopts: bool = False
     resets: bool = False
     keeps_webhooks: bool = False
+    keeps_links: bool = False
 
 
 def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpace) -> None:
@@ -296,7 +298,7 @@ def _change_roster(board: BoardState, actor: Actor, command: Command, change: Ro
     }
     if not change.keeps_webhooks:
         revoke_webhooks(settings, actor, webhooks_lost_with_roles(settings, actor, space, roles))
-    pass_on_links(settings, actor, space, roles)
+    pass_on_links(settings, actor, space, roles, of_others=change.keeps_links)
     for user, role in roles.items():
         assign_role(board, actor, space, user, role)
     for user, old_role in previous.items():  # Only now, since the batch may repeat a bot's old role.

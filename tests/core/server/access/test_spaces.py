@@ -395,6 +395,16 @@ class LinkTests(SpaceTestCase):
         self.change(self.caio, "papel", None, channel=SPACE, which="caio")
         self.refused("link_invalido", "join_space", **self.bia, key=KEY)
 
+    def test_the_link_of_a_replaced_owner_passes_on_only_if_the_change_says_so(self):
+        self.link(self.bia)
+        self.roles(self.ana, owners=["dora"], remove=["bia"], keep_links=True)
+        [link] = self.done("links", **self.dora, space=SPACE)["links"]
+        self.assertEqual(link["creator"], "dora")
+        self.done("join_space", **self.eva, key=KEY)
+        self.assertIn("erro", self.ask("join_space", **self.bia, key=KEY))
+        self.roles(self.ana, owners=["caio"], remove=["dora"])
+        self.refused("link_invalido", "check_link", key=KEY)
+
     def test_a_link_passes_only_from_and_to_people_who_may_invite(self):
         self.change(self.ana, "politica", "convite")
         self.link(self.bia)

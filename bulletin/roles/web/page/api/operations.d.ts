@@ -789,6 +789,7 @@ declare namespace Requests {
     & May<'adotar' | 'adopt', boolean>
     & May<'redefinir' | 'reset', boolean>
     & May<'manter_ganchos' | 'keep_webhooks', boolean>
+    & May<'manter_links' | 'keep_links', boolean>
     & May<'id', string>;
   type Settings =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -1444,6 +1445,7 @@ declare namespace Replies {
     votantes: number;
     votos: Record<string, number[]>;
     encerrada?: boolean;
+    travada?: boolean;
   }
   interface Posted {
     id: string;
@@ -2048,6 +2050,7 @@ interface SettingValues {
   autor_anonimo: unknown;
   enquete: unknown;
   enquete_encerrada: boolean;
+  enquete_travada: boolean;
   voto: unknown;
   sobras: boolean;
   denuncia: unknown;
@@ -2164,6 +2167,7 @@ type SettingName =
   | 'reacao'
   | 'resolvido'
   | 'autor_anonimo'
+  | 'enquete_travada'
   | 'voto'
   | 'denuncia'
   | 'provas_dias'
@@ -2319,6 +2323,7 @@ type ErrorReason =
   | 'opcao'
   | 'uma_opcao'
   | 'enquete_encerrada'
+  | 'enquete_travada'
   | 'enquete'
   | 'salvas_demais'
   | 'salva_ambigua'

@@ -58,6 +58,8 @@ export const say = sentenceTable({
   myself: 'Myself',
   handOver: 'Give to a substitute',
   handOverHelp: 'Select the classes that a substitute takes over.',
+  linksPass: 'The invitation links of {name} keep working where another teacher is an owner.',
+  linksEnd: 'The invitation links of {name} will stop working.',
   alsoRemove: 'Also remove {name} from these classes',
   change: 'classes|Change',
   none: 'None active',

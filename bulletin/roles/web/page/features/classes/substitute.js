@@ -45,10 +45,13 @@ export async function askForTeacher(list) {
   const leaves = element('input', { type: 'checkbox', id: 'predecessor-leaves' });
   const details = [preview(list.chosen), element('label', {}, say('teacher'), menu)];
   const webhooks = await webhookOfferFor(list, member ?? '', list.chosen);
+  const keepsLinks = list.admin.account.board.supports('JOIN_LINKS_HANDED_OVER');
   if (member) {
     const label = say('alsoRemove', { name: displayName(member) });
-    details.push(element('label', { className: 'tick' }, leaves, label), ...webhooks.details);
-    leaves.onchange = () => webhooks.details.forEach((each) => (each.hidden = !leaves.checked));
+    const links = say(keepsLinks ? 'linksPass' : 'linksEnd', { name: displayName(member) });
+    const effects = [element('p', { id: 'predecessor-links', className: 'muted' }, links), ...webhooks.details];
+    details.push(element('label', { className: 'tick' }, leaves, label), ...effects);
+    leaves.onchange = () => effects.forEach((each) => (each.hidden = !leaves.checked));
     leaves.onchange();
   }
   const title = say(member ? 'handOver' : 'assign');
@@ -62,6 +65,6 @@ export async function askForTeacher(list) {
     }
     const remove = member && leaves.checked ? [member] : [];
     const added = await enrolment(space, menu.value, member ? role : 'owner');
-    await write('set_roles', { user, space, ...added, remove, ...webhooks.fields() });
+    await write('set_roles', { user, space, ...added, remove, keep_links: keepsLinks, ...webhooks.fields() });
   });
 }
