@@ -220,7 +220,9 @@ class CommandRunner(CommandJob):
         suggestion = None if gone else await self._suggest_path(refused) or await self.board.near(refused)
         id_ = self.board.last_id if self._posting else None
         retry_command = None if id_ is None else command_with_id(self.options, id_)
-        explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
+        explanation = describe_refusal(
+            refusal, show.language, sentence=refused.sentence, again=retry_command, near=suggestion
+        )
         show.refused(refusal, with_culprit(refused, explanation), id_)
         await self._advise(refused, gone, suggestion)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:

@@ -246,7 +246,7 @@ class TerminalPrompter:
 
     def report_refusal(self, refused: Refused) -> None:
         show = self._client.show
-        show.console.print_error(describe_refusal(refused.refusal, refused.sentence, show.language))
+        show.console.print_error(describe_refusal(refused.refusal, show.language, sentence=refused.sentence))
 
 
 def _decode_password(data: bytes) -> str:
@@ -347,7 +347,7 @@ async def _fetch_logins(host: CommandContext) -> dict[str, dict[str, Any]]:
     """
     logins: dict[str, dict[str, Any]] | None = (await host.board.settings(mine=True)).get(TOKEN)
     if logins is None:
-        raise Refused(Refusal(Code.NOT_AUTHORIZED), "")
+        raise Refused(Refusal(Code.NOT_AUTHORIZED))
     return logins
 
 

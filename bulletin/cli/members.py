@@ -202,7 +202,7 @@ async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused |
             return _unconfirmed_error(known[first.entry])
         name = wrong[0] if len(wrong) == 1 else first.entry
         is_removed = name in known and known[name].is_removed
-        return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), "", name)
+        return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), name=name)
     rows = [f"{each.entry} ({', '.join(each.users)})" if each.users else each.entry for each in problems]
     template = N_(
         "Nothing was changed, because these entries are unknown or ambiguous: {rows}. "

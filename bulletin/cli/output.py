@@ -362,21 +362,22 @@ class CommandContext(Protocol):
 
 def describe_refusal(
     refusal: Refusal,
-    template: str,
     language: Language,
+    *,
+    sentence: str = "",
     again: str | None = None,
     near: str | None = None,
 ) -> str:
     """Return the translated explanation of a refusal, with advice if the outcome is unknown.
 
-    :param template: the board's own message, which is used if the error code is unknown to this client.
+    :param sentence: the board's own message, which is used if the error code is unknown to this client.
     :param again: the command to retry with; see `unknown_outcome_advice`.
     :param near: the name that was probably meant, or None.
     """
     near = refusal.similar or near
-    is_unknown_code = refusal.code is Code.UNSPECIFIED and template
+    is_unknown_code = refusal.code is Code.UNSPECIFIED and sentence
     text = (
-        escape_controls(template)
+        escape_controls(sentence)
         if is_unknown_code
         else language.translate_refusal(attrs.evolve(refusal, similar=None))
     )

@@ -35,7 +35,7 @@ async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[s
     board, stream = host.board, Stream(StreamKind.CHANNEL, channel)
     post = await board.fetch(stream, seq)
     if post is None or post.poll is None:
-        raise Refused(Refusal(Code.NO_SUCH_POST, "seq", None if post is None else Reason.NOT_A_POLL), "")
+        raise Refused(Refusal(Code.NO_SUCH_POST, "seq", None if post is None else Reason.NOT_A_POLL))
     if not remove:
         await refuse_in_own_anonymous_thread(board, channel, seq)
     await board.vote(channel, seq, *(number for typed in choices for number in _numbers(post.poll, typed)))
@@ -75,5 +75,5 @@ def _numbers(poll: Poll, typed: str) -> list[int]:
             chosen.append(poll.options.index(text) + 1)
         else:
             culprit = part if part.isdecimal() else typed
-            raise Refused(Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION), "", culprit)
+            raise Refused(Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION), name=culprit)
     return chosen

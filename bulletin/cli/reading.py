@@ -160,7 +160,7 @@ def _raise_unless_transient(
             ),
             channel=escape_controls(stream.name),
         )
-    raise Refused(as_definite(why), "", stream.name)
+    raise Refused(as_definite(why), name=stream.name)
 
 
 async def _show_event(client: CommandRunner, event: Event, *, several: bool) -> None:

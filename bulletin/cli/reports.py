@@ -90,7 +90,7 @@ async def _find(host: CommandContext, id_: int) -> Report:
     for each in await host.board.reports():
         if each.id == id_:
             return each
-    raise Refused(Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT), "")
+    raise Refused(Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT))
 
 
 async def _list(host: CommandContext) -> None:

@@ -560,7 +560,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         if not isinstance(emoji, str):
             raise wrong_type("an emoji", emoji)
         if in_inbox and channel != self.user:
-            raise Refused(Refusal(Code.FORBIDDEN, reason=Reason.ONLY_RECIPIENT_REACTS), "")
+            raise Refused(Refusal(Code.FORBIDDEN, reason=Reason.ONLY_RECIPIENT_REACTS))
         await self.ask(requests.React(self.user, in_inbox, channel, seq, emoji, remove))
 
     @overload
@@ -654,7 +654,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         """
         post = await self.fetch(Stream(StreamKind.INBOX, self.user), seq)
         if post is None or post.user != self.spelled(sender):
-            raise Refused(Refusal(Code.NO_SUCH_POST), "")
+            raise Refused(Refusal(Code.NO_SUCH_POST))
         return post
 
     async def fetch(self, stream: Stream, seq: int) -> Published | None:
@@ -749,7 +749,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                 case Delivered(_, post):
                     yield post
                 case Failed(stream, Refusal(retry_after=None) as why):
-                    raise self._blame_token(Refused(as_definite(why), "", stream.name))
+                    raise self._blame_token(Refused(as_definite(why), name=stream.name))
                 case Failed(stream):
                     log.warning(
                         "The board is unavailable. Following %r resumes when it answers.", stream.name
@@ -786,7 +786,7 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
                 if (
                     isinstance(event, Failed)
                     and isinstance(event.why, Refusal)
-                    and self._recover_from(Refused(event.why, "", event.stream.name))
+                    and self._recover_from(Refused(event.why, name=event.stream.name))
                 ):
                     self._unfollow(event.stream)
                     subscribe(event.stream.kind, event.stream.name)

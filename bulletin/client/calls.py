@@ -74,7 +74,7 @@ def read_call(name: str, fields: Mapping[str, Any], *, user: str, token: str | N
         if request.reason is Reason.MISSING:  # Other refusals name the field as the caller did.
             english = {field.name: field.english for _, field in operation.fields}
             request = attrs.evolve(request, field=english.get(request.field or "", request.field))
-        raise Refused(request, "")
+        raise Refused(request)
     if ignored:
         raise UsageError(N_("the field {field} would have no effect in this request"), field=min(ignored))
     return Call(request, incoming.header)

@@ -72,7 +72,7 @@ class ChannelPaths:
         try:
             channel = await resolve_path(self._board, name, level)
         except UserError as ambiguous:
-            refused = Refused(Refusal(Code.INVALID_FIELD, "canal"), "", name)
+            refused = Refused(Refusal(Code.INVALID_FIELD, "canal"), name=name)
             refused.args = (_AMBIGUOUS.format(**ambiguous.values),)
             raise refused from None
         if channel is None:

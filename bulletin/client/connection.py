@@ -66,11 +66,11 @@ class Refused(Exception):
     """The board refused a request. ``str()`` gives the reason in English.
 
     :param refusal: the error code and its details.
-    :param sentence: the error message that the board sent.
+    :param sentence: the error message that the board sent. It is empty if the client itself refuses.
     :param name: the user, channel or poll option that was refused, if known.
     """
 
-    def __init__(self, refusal: Refusal, sentence: str, name: str | None = None) -> None:
+    def __init__(self, refusal: Refusal, sentence: str = "", name: str | None = None) -> None:
         is_unknown_code = refusal.code is Code.UNSPECIFIED and sentence
         text = sentence if is_unknown_code else refusal.sentence(ENGLISH)
         english = VALUES["campo"].get(refusal.field or "", refusal.field)
@@ -338,7 +338,7 @@ class BoardConnection:
         # Without a cursor, this only names its listener.
         user = (await self.ask(ListChanges(ReadLevel.LOCAL), token=token)).users[0]
         if not user:  # servers ignore what does not look like a token
-            raise Refused(Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN), "")
+            raise Refused(Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN))
         return user
 
     async def _call(

@@ -48,7 +48,7 @@ def check_members(people: Iterable[Person]) -> None:
     for person in people:
         if person.is_removed or not person.has_password:
             code = Code.USER_REMOVED if person.is_removed else Code.NO_PASSWORD
-            raise Refused(Refusal(code, "membros"), "", person.name)
+            raise Refused(Refusal(code, "membros"), name=person.name)
 
 
 def _position_lines(positions: Mapping[str, tuple[int, int]]) -> list[str]:
@@ -159,7 +159,7 @@ class ConversationOperations(DirectoryOperations):
             people = []  # The board names nobody, so look them up, which also corrects the spelling.
             for user in users:
                 if (person := await self.person(user)) is None:
-                    raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", user) from None
+                    raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), name=user) from None
                 people.append(person)
             check_members(people)
             if (spelled := tuple(person.name for person in people)) == users:
@@ -210,11 +210,11 @@ class ConversationOperations(DirectoryOperations):
         in_inbox = channel == self.user
         post = await self.fetch(Stream(StreamKind.INBOX if in_inbox else StreamKind.CHANNEL, channel), seq)
         if post is None:
-            raise Refused(Refusal(Code.NO_SUCH_POST, "seq"), "")
+            raise Refused(Refusal(Code.NO_SUCH_POST, "seq"))
         settings, name = await self.settings(mine=True), post.user if in_inbox else post.stream
         if name in settings.get(THREADED, ()):
             # Each thread has its own position there, so the channel's would mark unopened replies as read.
-            raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.THREADED), "")
+            raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.THREADED))
         state = await self.unread_state()
         old = next(
             (each for each in state.conversations or () if each.name == name), ConversationState(name, 0)
@@ -270,7 +270,7 @@ class ConversationOperations(DirectoryOperations):
     def _require_token(self) -> None:
         # The board would refuse with sem_permissao, whose advice is to ask a moderator.
         if self.link.caller.token is None:
-            raise Refused(Refusal(Code.NOT_AUTHORIZED, "user"), "")
+            raise Refused(Refusal(Code.NOT_AUTHORIZED, "user"))
 
     # Moderation
 

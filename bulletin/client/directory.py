@@ -101,7 +101,7 @@ class DirectoryOperations(CommunityOperations):
             if isinstance(headings, str):
                 raise wrong_type(f"{parameter} as a list of headings", headings)
         if len(text.encode(errors="replace")) > CLASS_LIST_BYTES_MAX:
-            raise Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG), "")
+            raise Refused(Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG))
         if not text.strip():
             return ClassListRead((), ())
         return await self.ask(

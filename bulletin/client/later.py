@@ -38,7 +38,7 @@ def _seconds(when: When) -> float:
     if isinstance(when, datetime):
         # A time that the clocks skip does not survive the round trip.
         if datetime.fromtimestamp(when.timestamp(), when.tzinfo) != when:
-            raise Refused(Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_IS_SKIPPED), "")
+            raise Refused(Refusal(Code.INVALID_FIELD, "quando", Reason.TIME_IS_SKIPPED))
         return when.timestamp()
     if not isinstance(when, int | float):
         raise wrong_type("a datetime, a timedelta, or seconds since the epoch", when)
@@ -157,7 +157,7 @@ class LaterOperations(CommunityOperations):
     async def _schedule(self, request: requests.SchedulePost, at: When, extras: PostOptions) -> Scheduled:
         warn_of_unknown_arguments(extras, {"at", "weekly", "reply", *PostOptions.__annotations__})
         if request.is_weekly and extras.get("files"):  # before they are uploaded in vain
-            raise Refused(Refusal(Code.INVALID_FIELD, "arquivos", Reason.WEEKLY_ATTACHMENTS), "")
+            raise Refused(Refusal(Code.INVALID_FIELD, "arquivos", Reason.WEEKLY_ATTACHMENTS))
         zone = _zone_of(at) if request.is_weekly else ""
         request = attrs.evolve(request, at=_seconds(at), time_zone=zone, language=self.notes_language)
         return await self._post_with_files(request, lambda ready, id_: self.ask(ready, id=id_), extras)
@@ -170,7 +170,7 @@ class LaterOperations(CommunityOperations):
         for post in (await self.later()).scheduled:
             if post.number == number:
                 return post
-        raise Refused(Refusal(Code.NO_SUCH_POST, "numero", Reason.NOT_SCHEDULED), "")
+        raise Refused(Refusal(Code.NO_SUCH_POST, "numero", Reason.NOT_SCHEDULED))
 
     async def reschedule(
         self, number: int, text: str | bytes = "", *, at: When | None = None, weekly: bool | None = None

@@ -33,10 +33,10 @@ class ReportOperations(CommunityOperations):
                 raise TypeError(NUMBER_AFTER_POST)
             stream, seq = locate(channel)
             if stream.kind is StreamKind.INBOX and stream.name != self.user:
-                raise Refused(Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST), "")
+                raise Refused(Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST))
             channel = stream.name
         if not channel:  # on the wire, that means the inbox, and would disclose a private message
-            raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.EMPTY), "")
+            raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.EMPTY))
         request = ReportPost(
             self.user, "" if channel == self.user else channel, check_seq(seq), reason, to_administrators
         )

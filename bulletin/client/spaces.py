@@ -58,7 +58,7 @@ class SpaceOperations(DirectoryOperations):
         known, resolved = await self.people_named(*roles), {}
         for user, role in roles.items():
             if (person := known.get(user) or await self.person(user)) is None:
-                raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", user)
+                raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), name=user)
             resolved[person.name] = role
         return resolved
 
@@ -160,7 +160,7 @@ class SpaceOperations(DirectoryOperations):
     async def space_channels(self, space: str) -> dict[str, str]:
         """Return the names of a space's channels by title. Other methods take those names."""
         if not (found := await self.spaces([space])):
-            raise Refused(Refusal(Code.NO_SUCH_CHANNEL, "espaco", Reason.NOT_A_SPACE), "", space)
+            raise Refused(Refusal(Code.NO_SUCH_CHANNEL, "espaco", Reason.NOT_A_SPACE), name=space)
         return dict(zip(found[0].titles, found[0].channels, strict=False))
 
     async def space_members(self, space: str) -> replies.SpaceMembers:

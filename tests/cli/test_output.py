@@ -96,21 +96,24 @@ class TextOutputTests(SynchronousTestCase):
     def test_refusal_text_is_translated_and_adds_a_warning_if_the_request_may_have_taken_effect(self):
         refusal = Refusal(Code.NO_SUCH_CHANNEL)
         for language in (ENGLISH, PORTUGUESE):
-            self.assertEqual(describe_refusal(refusal, "x", language), refusal.sentence(language.code))
-        certain = describe_refusal(Refusal(Code.NO_LEADER), "", ENGLISH)
-        unknown = describe_refusal(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH)
+            self.assertEqual(
+                describe_refusal(refusal, language, sentence="x"), refusal.sentence(language.code)
+            )
+        certain = describe_refusal(Refusal(Code.NO_LEADER), ENGLISH)
+        unknown = describe_refusal(Refusal(Code.NO_LEADER, definite=False), ENGLISH)
         self.assertTrue(unknown.startswith(certain))
         self.assertGreater(len(unknown), len(certain))
         self.assertEqual(
-            describe_refusal(Refusal(Code.UNSPECIFIED, definite=True), "New\x1b!", ENGLISH), "New\\x1b!"
+            describe_refusal(Refusal(Code.UNSPECIFIED, definite=True), ENGLISH, sentence="New\x1b!"),
+            "New\\x1b!",
         )
 
     def test_retry_command_is_shown_only_for_an_unknown_outcome(self):
         """The command keeps its line breaks, but other control characters are escaped."""
         command = "twistd bulletin-client publish --id x:1 geral 'um\ndois\x1b'"
-        advice = describe_refusal(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH, command)
+        advice = describe_refusal(Refusal(Code.NO_LEADER, definite=False), ENGLISH, again=command)
         self.assertTrue(advice.endswith(command.replace("\x1b", "\\x1b")))
-        self.assertNotIn("--id", describe_refusal(Refusal(Code.NO_LEADER), "", ENGLISH, command))
+        self.assertNotIn("--id", describe_refusal(Refusal(Code.NO_LEADER), ENGLISH, again=command))
 
 
 class JsonOutputTests(SynchronousTestCase):

@@ -40,7 +40,7 @@ async def contact(admin: Admin, new_rule: str | None, *, yes: bool) -> None:
     if rule != settings.CONTACT_EVERYBODY:
         if stored[settings.POLICY] == settings.OPEN:
             refusal = Refusal(Code.FORBIDDEN, reason=Reason.CONTACT_OPEN_POLICY)
-            raise UserError(describe_refusal(refusal, "", admin.show.language))
+            raise UserError(describe_refusal(refusal, admin.show.language))
         teachers, unsupervised = await _fetch_preview(admin, rule)
         _show_preview(admin, teachers, unsupervised)
         details = {"teachers": teachers, "unsupervised": [to_fields(each) for each in unsupervised]}

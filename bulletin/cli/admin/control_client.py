@@ -93,7 +93,7 @@ async def _replies_by_directory(
             timed_out = directory
             continue
         if answer.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
-            raise UserError(describe_refusal(Refusal(Code.TOO_LARGE), "", admin.show.language))
+            raise UserError(describe_refusal(Refusal(Code.TOO_LARGE), admin.show.language))
         if answer.status == HTTPStatus.INTERNAL_SERVER_ERROR:
             template = N_("The server in {directory} had an internal error. Report the traceback in its log.")
             raise UserError(template, directory=directory)
@@ -204,7 +204,7 @@ async def send_request(admin: CommandJob, request: Write | Query, id_: str) -> D
         if not isinstance(reply.result, Refusal) or reply.result.retry_after is None:
             return reply
         refusal = reply.result
-    raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
+    raise UnavailableError(describe_refusal(refusal, admin.show.language))
 
 
 async def send_batch(admin: CommandJob, requests: Sequence[Timed]) -> list[Result | Refusal]:
@@ -238,7 +238,7 @@ async def _send_bodies(admin: CommandJob, bodies: list[bytes]) -> list[Result | 
                 ]
                 if not temporary:
                     return results
-                why = describe_refusal(attrs.evolve(temporary[0], definite=True), "", admin.show.language)
+                why = describe_refusal(attrs.evolve(temporary[0], definite=True), admin.show.language)
         except (NoServerError, UnavailableError) as error:
             why = admin.show.language.translate_error(error)
         if not await wait.pause():

@@ -35,4 +35,4 @@ class ControlConnection(BoardConnection):
         if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
             near = await closest_user(request.user, self.ask)
         error = EvidenceError if refusal.reason is Reason.HAS_EVIDENCE else UserError
-        raise error(describe_refusal(refusal, reply.message, self._admin.show.language, near=near))
+        raise error(describe_refusal(refusal, self._admin.show.language, sentence=reply.message, near=near))

@@ -304,7 +304,7 @@ async def _remove_listed(
             ]
             for name, result in zip(names, await send_batch(admin, batch), strict=True):
                 if isinstance(result, Refusal):
-                    why = describe_refusal(result, "", show.language)
+                    why = describe_refusal(result, show.language)
                     raise UserError(N_("{name} was not removed: {why}"), name=name, why=why)
                 # Don't wait for the end: after an interruption, a second run can't see the first ones' spaces.
                 await invitations.carry_out()

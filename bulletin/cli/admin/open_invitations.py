@@ -136,7 +136,7 @@ async def _revoke(admin: Admin, links: Sequence[UsableInvitation], *, has_code: 
         requests.append(SetSetting(OPERATOR, INVITE, value=code))
     for result in await _send(admin, requests):
         if isinstance(result, Refusal) and result.code is not Code.INVALID_LINK:  # That link is gone already.
-            raise UserError(describe_refusal(result, "", admin.show.language))
+            raise UserError(describe_refusal(result, admin.show.language))
     return code
 
 
@@ -152,9 +152,7 @@ async def _replace(admin: Admin, links: Sequence[UsableInvitation], *, has_code:
     for old, request, result in zip(originals, requests, results, strict=True):
         if isinstance(result, Refusal):
             message = N_("{invitation} has no replacement: {why}")
-            show.notice(
-                message, invitation=_label(admin, old), why=describe_refusal(result, "", show.language)
-            )
+            show.notice(message, invitation=_label(admin, old), why=describe_refusal(result, show.language))
         else:
             show.line(
                 f"{_label(admin, old)}: {link_url(page or DEFAULT_PAGE_URL, request.kind, request.key)}"

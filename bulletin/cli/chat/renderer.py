@@ -199,7 +199,7 @@ class Renderer(Printer):
         )
         if self.screen is None or not needs_login:
             return with_culprit(
-                refused, describe_refusal(refusal, refused.sentence, self.language, near=near)
+                refused, describe_refusal(refusal, self.language, sentence=refused.sentence, near=near)
             )
         advice = (
             N_(

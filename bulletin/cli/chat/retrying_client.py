@@ -96,7 +96,7 @@ class RetryingClient(Board):
                     self.record_outcome(refusal)
                 elif not reported_disk_full:  # the board is reachable, and the refusal says what is full
                     reported_disk_full = True
-                    reason = self.renderer.explain(Refused(as_definite(refusal), ""))
+                    reason = self.renderer.explain(Refused(as_definite(refusal)))
                     self.renderer.notice(
                         N_("{why} Your messages will be sent once there is space."), why=reason
                     )

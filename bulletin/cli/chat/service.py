@@ -158,7 +158,7 @@ def _name_error(client: CommandRunner, name: str) -> str | None:
     try:
         validation.writable_name(name, "user")
     except Refusal as refusal:
-        return describe_refusal(refusal, "", client.show.language)
+        return describe_refusal(refusal, client.show.language)
     return None
 
 

@@ -433,7 +433,7 @@ async def edit(session: Session, seq: int | None, text: str | None, partner: str
         return
     post = await session.board.fetch(stream, seq)
     if post is None or post.deleted:
-        raise Refused(Refusal(Code.NO_SUCH_POST), "")
+        raise Refused(Refusal(Code.NO_SUCH_POST))
     is_current = stream == Stream(StreamKind.CHANNEL, session.outbox.channel or "")
     number = seq if is_current or partner else LAST_POST_SEQ  # a number can't refer to another stream
     prefix = f"{session.show.command('with')} {quote_name(partner)} " if partner else ""

@@ -172,11 +172,11 @@ class Subscriptions:
                     self.followed.pop(channel, None)
                     no_answer = NoAnswer(write=False)
                     caught_up.errback(
-                        Refused(as_definite(error), "") if isinstance(error, Refusal) else no_answer
+                        Refused(as_definite(error)) if isinstance(error, Refusal) else no_answer
                     )
                     return
                 case Failed(_, Refusal(retry_after=None) as error):
-                    reason = renderer.explain(Refused(as_definite(error), ""))
+                    reason = renderer.explain(Refused(as_definite(error)))
                     renderer.error("{stream}: {why}", stream=channel or renderer.user, why=reason)
 
     def _deliver(self, stream: Stream, channel: str | None, post: Published, *, new: bool) -> None:

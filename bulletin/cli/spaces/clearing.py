@@ -98,7 +98,7 @@ async def delete(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry
     protected = {each.space for each in trashed if not each.may_restore}
     # The board would refuse only after it had deleted the space's other channels.
     if any(each.name in protected for each in chosen):
-        raise Refused(Refusal(Code.FORBIDDEN, "canal", Reason.TRASHED_BY_ADMINISTRATOR), "")
+        raise Refused(Refusal(Code.FORBIDDEN, "canal", Reason.TRASHED_BY_ADMINISTRATOR))
     _preview(client, chosen)
     client.show.notice(
         N_("This permanently deletes these spaces, with all their channels, posts and attachments.")

@@ -235,7 +235,7 @@ class Sync:
                     self._refuse(
                         plan.name,
                         refusal.code.name.lower(),
-                        describe_refusal(refusal, refused.sentence, show.language),
+                        describe_refusal(refusal, show.language, sentence=refused.sentence),
                     )
         finally:
             show.say(N_("Spaces updated: {number} of {total}."), number=done, total=len(plans))

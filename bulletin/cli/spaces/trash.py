@@ -124,7 +124,7 @@ async def _apply_to_each(
         except Refused as refused:
             if refused.refusal.code not in (Code.FORBIDDEN, Code.FULL, Code.NO_SUCH_CHANNEL):
                 raise
-            why = describe_refusal(refused.refusal, refused.sentence, show.language)
+            why = describe_refusal(refused.refusal, show.language, sentence=refused.sentence)
             show.notice(N_("{space} was refused: {why}"), space=each.name, why=why)
             reason = refused.refusal.reason or refused.refusal.code
             show.record(type="refused", name=each.name, reason=reason.name.lower())

@@ -149,7 +149,7 @@ class Writer:
 
     def _refused(self, request: Write, refusal: Refusal) -> UserError:
         name = getattr(request, "which", "") or getattr(request, "channel", "") or request.user
-        why = describe_refusal(refusal, "", self._admin.show.language)
+        why = describe_refusal(refusal, self._admin.show.language)
         template = N_(
             "The import stopped at {name}: {why} Afterwards, run the same command again to continue."
         )
