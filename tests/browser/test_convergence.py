@@ -9,10 +9,12 @@ A second script (``unit/team-reader.js``) reads a team's channel at random, and 
 import json
 import subprocess
 from functools import partial
+from math import inf
 from pathlib import Path
 from random import Random
 
-from bulletin.core.board.handlers.arrivals import starting_position
+from bulletin.core.board.access.joinable import is_outside
+from bulletin.core.board.handlers.arrivals import arrival_of, starting_position
 from bulletin.core.board.handlers.read_positions import stored_position
 from bulletin.core.server.feed import journal, query
 from tests.browser.unread_model import unread_model, unread_posts
@@ -28,6 +30,7 @@ READER_STEPS = 120
 
 class ConvergenceTests(FeedTestCase):
     has_space = False
+    has_joining = False
 
     def setUp(self):
         super().setUp()
@@ -56,6 +59,12 @@ class ConvergenceTests(FeedTestCase):
     def test_on_a_teams_board(self):
         self.change(self.ana, "finalidade", "equipe")
         self.converge(seed=4)
+
+    def test_while_people_join_and_leave(self):
+        self.change(self.ana, "politica", "convite")
+        self.change(self.ana, "adesao", True)
+        self.has_joining = True
+        self.converge(seed=5)
 
     def converge(self, seed):
         self.ask("publish", **self.ana, channel="geral", message="The page keeps this thread open")
@@ -103,7 +112,21 @@ class ConvergenceTests(FeedTestCase):
         starts = {
             name: starting_position(settings, name, "bia").seq for name in settings.roles.channels_of("bia")
         }
-        expected = unread_model(partial(self.done, **self.bia), "bia", lambda name: starts.get(name, 0))
+        joins = {
+            name: starts.pop(name)
+            for name in list(starts)
+            if arrival_of(settings, name, "bia").keeps_mentions
+        }
+
+        def joined_at(name):
+            if is_outside(settings, "bia", name):
+                return inf
+            generation, _ = stored_position(settings, "bia", name) or (0, 0)
+            return 0 if generation > arrival_of(settings, name, "bia").generation else joins.get(name, 0)
+
+        expected = unread_model(
+            partial(self.done, **self.bia), "bia", lambda name: starts.get(name, 0), joined_at
+        )
         self.assertEqual(states[-1]["unread"], expected)
         for name, position in self.intended:
             self.assertGreaterEqual(stored_position(settings, "bia", name) or (0, 0), position)
@@ -155,6 +178,14 @@ class ConvergenceTests(FeedTestCase):
                 setting("papel", flag and "membro", which="bia", channel="turma"),
                 setting("titulo_espaco", flag and text, channel="turma"),
                 setting("arquivado", flag, channel="turma", whole_space=True),
+            )
+
+        def membership_changes():
+            return (
+                *[("set_roles", who | {"space": channel, "members": ["bia"]})] * 2,
+                *[setting("papel", None, which="bia", **self.bia)] * 2,
+                setting("para_todos", rng.random() < 0.3),
+                ("publish", self.ana | {"channel": channel, "message": f"@all {text}"}),
             )
 
         service, fields = rng.choice(
@@ -211,6 +242,7 @@ class ConvergenceTests(FeedTestCase):
                 setting("fios", flag),
                 setting("arquivado", flag, channel="breve"),
                 *(space_changes() if self.has_space else ()),
+                *(membership_changes() if self.has_joining else ()),
                 setting("removido", True, channel="breve"),
                 setting("privado", flag, channel=rng.choice(("sala", "breve"))),
                 setting("papel", flag and rng.choice(("membro", "moderador")), which="bia"),

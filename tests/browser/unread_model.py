@@ -1,20 +1,21 @@
 """What is unread, decided post by post from the history and settings."""
 
 
-def unread_model(ask, user, start_of):
+def unread_model(ask, user, start_of, joined_at=lambda _: 0):
     """Return the numbers of unread posts and of unread mentions, for each conversation that has any."""
     counts = {}
-    for name, _, is_mention in unread_posts(ask, user, start_of):
+    for name, _, is_mention in unread_posts(ask, user, start_of, joined_at):
         count = counts.setdefault(name, [0, 0])
         count[0] += 1
         count[1] += is_mention
     return counts
 
 
-def unread_posts(ask, user, start_of):
+def unread_posts(ask, user, start_of, joined_at=lambda _: 0):
     """Yield each unread post's conversation and number, and whether it is for the user.
 
     :param start_of: returns the position at which the user got access to a channel.
+    :param joined_at: returns the position up to which only posts for the user count, since they were outside.
     """
     settings, channels = ask("settings")["settings"], ask("channels")
     posts = ask("history", limit=500)["messages"]
@@ -25,7 +26,7 @@ def unread_posts(ask, user, start_of):
     only_mentions = set(channels.get("arquivados", ())) - set(settings["anuncios"])
     for post in posts:
         name, seq, is_mention = post.get("channel", post["user"]), post["seq"], post["id"] in mentions
-        if name in only_mentions and not is_mention:
+        if (name in only_mentions or seq <= joined_at(name)) and not is_mention:
             continue
         roots = [seq, post.get("thread", seq), *([] if is_mention else [0])]
         positions = [

@@ -65,7 +65,7 @@ class Page {
       [seq, message, resolved, replies, last, answered, since];
     return {
       ...Object.fromEntries(['channels', 'titles', 'archived', 'announcements', 'threaded',
-        'spaces', 'spaceTitles', 'levels', 'people', 'removed', 'profiles']
+        'joined', 'forEverybody', 'spaces', 'spaceTitles', 'levels', 'people', 'removed', 'profiles']
         .map((name) => [name, sorted(store[name])])),
       secret: sorted(store.secret).filter((channel) => store.channels.has(channel)),
       groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),

@@ -10,6 +10,7 @@ import { say } from '../basics/sentences.js';
 import { onChange } from '../basics/storage.js';
 import { Account } from '../features/account/account.js';
 import { PrivacyNotice } from '../features/account/privacy.js';
+import { Joining } from '../features/channels/joining.js';
 import { redirectIfGone, showMissing } from '../features/channels/missing.js';
 import { Topic } from '../features/channels/topic.js';
 import { Composer, notice } from '../features/composer/composer.js';
@@ -145,6 +146,10 @@ export class Chat {
         openFiles(this.board, { channel: space, whole_space: true }, (post) => this.#look(post));
       },
     });
+    this.joining = new Joining(this.board, (name) => {
+      this.go(name);
+      this.sidebar.chosen();
+    }, () => this.sidebar.ready());
     this.composer = new Composer(user, {
       send: (...post) => this.#write(...post),
       conversationWith: (users) => this.newMessage.conversationWith(users),
@@ -624,6 +629,7 @@ export class Chat {
       this.search.show();
       this.composer.showAnswered();
       const { conversation } = this;
+      this.joining.show(conversation?.name);
       this.inbox.show();
       this.members.show(conversation?.name);
       // The page may be connected while the servers can't agree: then posts wait, too.

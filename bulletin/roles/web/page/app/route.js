@@ -39,7 +39,7 @@ export function rememberStart(board, name) {
 function startScreen(board) {
   if (startsAtHome(board)) return HOME;
   const channels = board.namedChannels().map((channel) => `#${channel}`);
-  const active = channels.filter((name) => !board.isArchived(name));
+  const active = channels.filter((name) => !board.isArchived(name) && !board.isOutside(name.slice(1)));
   const announced = active.find((name) => board.announcements.has(name.slice(1)) && board.unread.count(name));
   const withPosts = active.find((name) => board.channels.get(name.slice(1)));
   return [local.get(startKey(board)), announced, withPosts, channels[0]]

@@ -3,6 +3,7 @@
 
 /** The first levels that the page asks for. Settings and gates have their names from Python. */
 export const FIRST_LEVELS = {
+  JOINING: 27,
   JOIN_LINKS_HANDED_OVER: 27,
   LATER_KEEPS_WAITING: 27,
   UNSAVE_BY_NUMBER: 27,

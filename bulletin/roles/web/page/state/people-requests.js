@@ -14,7 +14,7 @@ const LOOKUP_WAIT_MS = 1500;
 /** The fields of replies that have user names to show. Those of reactions and votes are loaded on demand. */
 const USER_FIELDS = new Set([
   'user', 'dst', 'creator', 'owner', 'mencoes', 'unreachable',
-  'author', 'reporter', 'reviewers', 'dropped_guests', 'exposed_to_guests',
+  'author', 'reporter', 'reviewers', 'dropped_guests', 'exposed_to_guests', 'staying_members',
 ]);
 
 /** @type {(error: unknown) => undefined} For a request that the page can do without. */

@@ -1,5 +1,6 @@
 // @ts-check
-// Loads everything again when the user's sight changes. No event lists what a guest gains or loses.
+// Loads everything again when the user's sight changes. No event lists what a guest gains or loses, or
+// which channels the user is in once the board lets people join them.
 
 /**
  * @param {import('./store.js').Store} store
@@ -9,9 +10,9 @@ export function reloadWhenSightChanges(store, reload) {
   let sight = '';
   store.onChange(({ event }) => {
     if (event !== 'settings' && event !== 'board') return;
-    const { politica: policy, visitante: isGuest = false, canais: heads = {} } = store.settings;
+    const { politica: policy, adesao: joining = false, visitante: isGuest = false, canais: heads = {} } = store.settings;
     const before = sight;
-    sight = JSON.stringify([policy, isGuest && Object.keys(heads).sort()]);
+    sight = JSON.stringify([policy, joining, isGuest && Object.keys(heads).sort()]);
     if (isGuest) store.here.clear();
     if (store.isLoaded && sight !== before) reload();
   });

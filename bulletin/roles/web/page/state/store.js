@@ -21,7 +21,7 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest', 'spaces', 'spaceTitles', 'details', 'upgradeLevel', 'saved',
+  'latest', 'spaces', 'spaceTitles', 'details', 'upgradeLevel', 'saved', 'joined', 'forEverybody',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -54,6 +54,10 @@ export class Store {
   announcements = new Set();
   /** @type {Set<string>} */
   threaded = new Set();
+  /** @type {Set<string>} The public channels in which the user has a role. It matters only with `hasJoining`. */
+  joined = new Set();
+  /** @type {Set<string>} The public channels that nobody can leave. */
+  forEverybody = new Set();
   /** @type {Map<string, import('../model/levels.js').Level>} The notification levels that the user chose. */
   levels = new Map();
   /** @type {Map<string, string[]>} The members of each of the user's group conversations, by its channel. */
@@ -165,6 +169,8 @@ export class Store {
     this.secret = new Set([...this.secret, ...(settings.privados ?? [])]); // the reply omits lost ones
     this.announcements = new Set(settings.anuncios);
     this.threaded = new Set(settings.fios);
+    this.joined = new Set(settings.aderidos);
+    this.forEverybody = new Set(settings.para_todos);
     this.#rememberThreaded();
     this.levels = new Map(Object.entries(settings.avisos ?? {}));
     for (const user of Object.keys(settings.conversa_silenciada ?? {})) this.levels.set(user, MUTED);
@@ -354,6 +360,7 @@ export class Store {
     toggle(this.archived, channel, settings.arquivado);
     toggle(this.announcements, channel, settings.anuncios);
     toggle(this.threaded, channel, settings.fios);
+    if (this.hasJoining) this.#updateMembership(channel, settings);
     this.#rememberThreaded();
     setOrDelete(this.titles, channel, settings.titulo);
     setOrDelete(this.spaces, channel, settings.espaco);
@@ -364,10 +371,21 @@ export class Store {
     return isUnknown && seq > Math.max(gone, imported);
   }
 
-  /** What is unread in a channel depends on its kind, and on whether the board is a team's. */
-  #kinds = () =>
-    JSON.stringify([this.#isTeam,
-      ...[this.threaded, this.announcements].map((channels) => [...channels].sort())]);
+  /** @type {(channel: string, settings: ChannelSettings) => void} */
+  #updateMembership = (channel, { privado: isPrivate, papel: roles = {}, ...settings }) => {
+    toggle(this.forEverybody, channel, settings.para_todos && !isPrivate);
+    // A large channel's event omits the ordinary members. They get an `account` event when they join or leave.
+    const isMember = Object.hasOwn(roles, this.user) || (settings.total_membros && this.joined.has(channel));
+    toggle(this.joined, channel, isMember && !isPrivate);
+  };
+
+  /** What is unread in a channel depends on its kind, on whether the user is in it, and on the board's purpose. */
+  #kinds() {
+    const notifying = [...this.levels].filter(([, level]) => level !== MUTED).map(([channel]) => channel);
+    const memberships = this.hasJoining ? [this.joined, this.forEverybody, notifying] : [];
+    return JSON.stringify([this.#isTeam,
+      ...[this.threaded, this.announcements, ...memberships].map((channels) => [...channels].sort())]);
+  }
 
   /** Stores the threaded channels, so that the next visit shows their lists before the board has answered. */
   #rememberThreaded() {
@@ -383,6 +401,7 @@ export class Store {
   #hide(channel) {
     for (const table of [this.channels, this.titles, this.archived, this.announcements, this.threaded]) table.delete(channel);
     for (const table of [this.spaces, this.spaceTitles, this.details]) table.delete(channel);
+    for (const table of [this.joined, this.forEverybody]) table.delete(channel);
     this.latest.delete(`#${channel}`);
     this.recent.drop((name) => name === `#${channel}`);
   }
@@ -529,8 +548,22 @@ export class Store {
    */
   readsInThreads = (name) => this.isThreaded(name) || this.foldsReplies(name);
 
+  /** Whether the user chooses which public channels they are in. */
+  get hasJoining() {
+    return 'aderidos' in this.settings;
+  }
+
+  /** Whether people join and leave a channel. */
+  isJoinable = (channel = '') =>
+    this.hasJoining && this.channels.has(channel) && !this.secret.has(channel) && !this.forEverybody.has(channel);
+
+  /** Whether only posts for the user count in a channel. Choosing to be notified there is like joining it. */
+  isOutside = (channel = '') =>
+    this.isJoinable(channel) && !this.joined.has(channel) && (this.levels.get(channel) ?? MUTED) === MUTED;
+
   /** @param {string | undefined} channel */
   level(channel = '') {
+    if (this.isOutside(channel)) return MENTIONS;
     return this.levels.get(channel) ?? this.usualLevel(channel);
   }
 

@@ -9,6 +9,7 @@ import { say as sayEntry } from '../entry/sentences.js';
 import { say as sayOfGuests } from '../../widgets/guests/sentences.js';
 import { contactSection } from './contact-section.js';
 import { purposeRows } from '../purpose/settings.js';
+import { joiningRow } from './joining-row.js';
 import { ownerlessChannels } from './ownerless.js';
 import { fetchPeople } from './people.js';
 import { plainSettings } from './plain-settings.js';
@@ -28,6 +29,8 @@ export function boardTab(admin) {
   let stored = { name: '', policy: '', channelPolicy: '' };
   const plain = plainSettings(admin);
   const purpose = purposeRows(admin);
+  const joining = joiningRow(admin);
+  purpose.list.append(joining.row);
   let withoutPassword = 0;
   const chosenPolicy = () => String(new FormData(form).get('policy'));
 
@@ -70,6 +73,7 @@ export function boardTab(admin) {
       await ownerless.show(settings.sem_dono ?? []);
       contact.show(settings);
       purpose.show(settings);
+      joining.show(settings);
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       const { nome = '', politica = '', criar_canais = '' } = settings;
       stored = { name: nome, policy: politica, channelPolicy: criar_canais };

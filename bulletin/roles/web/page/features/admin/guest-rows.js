@@ -29,21 +29,30 @@ async function demotionOffer(admin, person) {
 /**
  * @param {import('./dialog.js').AdminDialog} admin
  * @param {() => Replies.Profile} current
- * @param {() => string[] | undefined} channelsOf Returns a guest's channels, once they are loaded.
+ * @param {() => string[] | undefined} channelsOf Returns the channels that the person has as a guest, or would
+ *   keep as one, once they are loaded.
  */
 export function guestRows(admin, current, channelsOf) {
   const { board } = admin.account;
   /** @type {(setting: SettingName, value: number | true | null) => Promise<unknown>} */
   const set = (setting, value) => admin.set(setting, value, current().name).then(() => admin.reload());
 
+  /** The board lists them only if the person may have joined channels, since those memberships end. */
+  const keptChannels = () => {
+    const channels = channelsOf()?.map((name) => board.shown(`#${name}`)).join(', ');
+    if (channels) return `${say('losesJoined')} ${say('keepsChannels', { channels })}`;
+    return board.hasJoining ? say('losesJoined') : '';
+  };
+
   const membership = actionRow('membership', say('membership'), () => admin.attempt(async () => {
     const person = current();
     const act = person.guest ? 'makeMember' : 'makeGuest';
     const values = { name: shownName(person) };
     const demotion = person.guest ? undefined : await demotionOffer(admin, person.name);
+    const kept = person.guest ? '' : keptChannels();
     question({
       title: say(`${act}Question`, values),
-      help: say(`${act}Help`, values),
+      help: [say(`${act}Help`, values), kept].filter(Boolean).join('\n\n'),
       details: demotion?.details,
       button: say(act),
       async send() {

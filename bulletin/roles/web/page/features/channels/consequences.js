@@ -5,6 +5,7 @@ import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { unsentAfterClosing } from '../../widgets/waiting-posts.js';
+import { byDisplayName } from '../../model/names/group-title.js';
 import { say } from './sentences.js';
 
 /**
@@ -40,13 +41,16 @@ function sentencesAboutThePast(found) {
 
 /**
  * @param {Store} board
- * @param {ChannelSettings} settings
+ * @param {ChannelSettings} settings A large channel's omit the ordinary members.
+ * @param {string[]} staying Those who have joined the channel.
  */
-function sentencesAboutClosing(board, { papel: roles = {} }) {
-  const count = board.others()
-    .filter((user) => !Object.hasOwn(roles, user) && !board.profiles.get(user)?.guest).length;
+function sentencesAboutClosing(board, { papel: roles = {} }, staying = []) {
+  const members = new Set([...Object.keys(roles), ...staying]);
+  const count = board.others().filter((user) => !members.has(user) && !board.profiles.get(user)?.guest).length;
+  const names = byDisplayName(staying).map(displayName).join(', ');
   return [
     say('becomesPrivate', { count: board.directory.isComplete ? count : say('allOthers') }),
+    ...(names ? [say('joinedStay', { names })] : []),
     ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')]),
   ];
 }
@@ -79,7 +83,7 @@ function guestOffer(guests) {
 export async function consequences(board, channel, settings, changes) {
   const values = Object.fromEntries(changes.map(({ setting, value }) => [setting, value]));
   const found = await preview(board, channel, { private: values.privado, keep_days: values.guardar_dias });
-  const sentences = values.privado ? sentencesAboutClosing(board, settings) : [];
+  const sentences = values.privado ? sentencesAboutClosing(board, settings, found.staying_members) : [];
   const { details, kept } = guestOffer(found.dropped_guests ?? []);
   const unsent = values.arquivado ? unsentAfterClosing(board, [channel]).map((line) => line.textContent) : [];
   return {

@@ -36,7 +36,9 @@ export async function createChannel(name, board, isPrivate = false, kind = 'disc
     toast(say('channelOpened'));
   }
   // Its event may take a second.
+  /** @type {ChannelSettings} */
   const settings = { titulo: '', privado: isPrivate, anuncios: options.announcements, fios: options.threads };
+  if (!exists && board.hasJoining) settings.papel = { [board.user]: 'dono' };
   if (!board.channels.has(name)) board.apply({ event: 'channel', channel: name, settings });
 }
 

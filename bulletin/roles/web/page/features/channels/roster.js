@@ -16,6 +16,7 @@ import { isTeacher } from '../../model/names/teachers.js';
 import { ignoreFailure } from '../../state/people-requests.js';
 import { orOfferReload } from '../../widgets/lazy.js';
 import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
+import { leave } from '../../widgets/membership.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
@@ -62,8 +63,12 @@ export class Roster {
     const picker = (id, needsPassword, skips, more) => new PeoplePicker(board, {
       id: `${prefix}${id}-names`, label: say('person'), needsPassword: () => needsPassword, skips, ...more,
     });
+    /** @type {(user: string) => boolean} */
+    const needsOwner = (user) => this.#isGuest(user) || Boolean(board.profiles.get(user)?.owner);
     // Adding a moderator again would demote them.
-    this.toAdd = picker('members', true, (user) => Object.hasOwn(source.settings.papel ?? {}, user), {
+    const isSkipped = (/** @type {string} */ user) =>
+      Object.hasOwn(source.settings.papel ?? {}, user) || (!this.#mayEnrol && needsOwner(user));
+    this.toAdd = picker('members', true, isSkipped, {
       enrols: true,
       members: {
         loadAll: () => this.#loadAll(),
@@ -146,11 +151,13 @@ export class Roster {
   }
 
   #showMembers() {
-    const { board, source: { settings } } = this.view;
+    const { board, source: { channel, settings } } = this.view;
     const roles = new Map(Object.entries(settings.papel ?? {}));
-    // In a public channel, people without a role are members too, unless they are guests.
-    const isUnlisted = !settings.privado && !board.directory.isComplete;
-    const others = settings.privado || isUnlisted ? []
+    const isJoinable = board.isJoinable(channel);
+    // In any other public channel, people without a role are members too, unless they are guests.
+    const hasEverybody = !settings.privado && !isJoinable;
+    const isUnlisted = hasEverybody && !board.directory.isComplete;
+    const others = !hasEverybody || isUnlisted ? []
       : [board.user, ...board.others()].filter((user) => !roles.has(user) && !this.#isGuest(user));
     const count = (settings.total_membros ?? roles.size) + others.length;
     /** @type {string[]} */
@@ -166,7 +173,7 @@ export class Roster {
     this.members.hidden = false;
     this.members.firstChild.textContent =
       isUnlisted ? say('members') : sayOfChannels('memberCount', { count });
-    this.members.querySelector('.add').hidden = !this.#mayEnrol || board.isRestricted;
+    this.members.querySelector('.add').hidden = !(this.#mayEnrol || isJoinable) || board.isRestricted;
     this.addGuest.hidden = !this.#mayEnrol || Boolean(settings.privado) || !admitsGuests(board);
     this.#search.hidden = count <= FEW && !settings.espaco && !words.length;
     this.expand.hidden = this.#isExpanded || listed.length >= total;
@@ -202,6 +209,7 @@ export class Roster {
     const isImplied = role === (this.#isGuest(user) ? 'membro' : 'dono');
     const label = title && isImplied ? title : [title, say(ROLES[role])].filter(Boolean).join(' · ');
     if (user === board.user) {
+      if (role === 'membro' && board.forEverybody.has(source.channel)) return personRow(user, label);
       return personRow(user, label, rowButton('leaveChannel', 'leaveChannel', user, () => this.#leave()));
     }
     if (!source.owns && !(this.#mayEnrol && role === 'membro')) return personRow(user, label);
@@ -291,6 +299,7 @@ export class Roster {
 
   async #leave() {
     const { board, source: { channel, settings } } = this.view;
+    if (board.isJoinable(channel)) return attempt(this.members, this.view, () => leave(board, channel));
     const { papel: roles = {}, espaco: space } = settings;
     const owners = Object.keys(roles).filter((user) => roles[user] === 'dono');
     const isLastOwner = owners.length === 1 && owners[0] === board.user;

@@ -32,6 +32,7 @@ export const say = spaceSentenceTable({
     'Everybody on the board will be able to read all its posts and files, including the earlier ones.',
   becomesPrivate: 'Only people who were added by name will be able to read it. Members of the board ' +
     'who lose access: {count}. To keep somebody in, first use “Add” under “Members”.',
+  joinedStay: 'These people have joined the channel, and will keep it: {names}.',
   allOthers: 'everybody else on the board',
   findMember: 'Find a member',
   memberCount: 'Members ({count})',

@@ -58,7 +58,8 @@ export class PostActions {
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
     const writes = !archived && !onlyReads && !contactNotice && !board.isRemoved(name);
     const isCounted =
-      (!board.isOwn(post) || isReminder(post)) && !post.imported && !archived && !board.isMuted(post.channel ?? '');
+      (!board.isOwn(post) || isReminder(post)) && !post.imported && !archived && !board.isMuted(post.channel ?? '')
+      && !board.isOutside(post.channel);
     const maySave = board.proven && !board.isErased(destinationOf(post)); // no request can name that recipient
     const isSaved = savedAfter(board, this.sender.outbox.changes()).has(savedKey(post));
     // In a thread of questions, the mark is on the first post.

@@ -79,10 +79,11 @@ export async function setUp({ key }, checked, knownUser) {
   const policy = about.has_administrator || about.policy !== 'aberto' ? about.policy : 'convite';
   const channelPolicy = await proposedChannelPolicy(about.has_administrator);
   const policies = policyChoice(policy);
+  const { channels: existing = [] } = (await insist(() => read('channels')).catch(ignoreRefusal)) ?? {};
   // This form has a field for the policy, so a school's proposal is made there.
   const choice = purposeChoice({ politica: 'convite' }, (purpose) => {
     if (purpose === 'escola') policies.querySelector('[value=convite]').checked = true;
-  }, () => policies.querySelector('[value=convite]').checked, true);
+  }, () => policies.querySelector('[value=convite]').checked, existing.length > 1 ? ['adesao'] : []);
   const earlier = earlierWebhooks(webhooks);
   const accounts = earlierAccounts(checked);
   /** @param {HTMLFormElement} form */
@@ -100,7 +101,7 @@ export async function setUp({ key }, checked, knownUser) {
     }
     const further = { limite_ritmo: true, ...Object.fromEntries(choice.accepted()),
       ...(isFirst && { finalidade: choice.purpose() }), revoke_webhooks: isFirst && earlier.revokes(),
-      ...accounts.fields() };
+      ...accounts.fields(), ...(answers.get('policy') !== 'convite' && { adesao: false }) };
     try {
       await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(),
         ...Object.fromEntries(answers), ...further, channel, conferir: true });

@@ -6,6 +6,7 @@ import { element, icon } from '../../basics/dom.js';
 import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED, NEW_THREADS } from '../../model/levels.js';
 import { itemForKey } from '../../widgets/arrows.js';
 import { CHECK } from '../../widgets/drawings.js';
+import { leave, say as sayOfMembership } from '../../widgets/membership.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { withDialogs } from '../privacy/menu.js';
@@ -21,6 +22,7 @@ const NAMES = /** @type {const} */ ({
 });
 /** @type {Level[]} */
 const LEVELS = [EVERYTHING, NEW_THREADS, MENTIONS, MUTED];
+const DOOR = 'M8 3.5H4.5v13H8M8.5 10H16M13 6.8l3.2 3.2-3.2 3.2';
 
 export class LevelMenu {
   #channel = '';
@@ -51,7 +53,7 @@ export class LevelMenu {
     this.#isPrivate = name[0] === '@';
     if (channel !== this.#channel) this.#dialog.close();
     this.#channel = channel;
-    this.bell.hidden = !channel;
+    this.bell.hidden = !channel || this.board.isOutside(channel);
     /** @type {Level} */
     let level = this.board.level(channel);
     if (this.board.settings.autores_bloqueados?.includes(channel)) level = MUTED;
@@ -80,7 +82,20 @@ export class LevelMenu {
           element('small', { className: 'muted' }, say(`${NAMES[level]}Help`))),
         icon(CHECK));
     }));
+    if (board.isJoinable(channel)) this.#menu.append(this.#leaveItem(channel));
     this.#dialog.showModal();
+  }
+
+  /** @param {string} channel */
+  #leaveItem(channel) {
+    const onclick = () => {
+      this.#dialog.close();
+      leave(this.board, channel).catch((error) => toast(reason(error)));
+    };
+    return element('button', { type: 'button', id: 'leave-channel', className: 'plain', role: 'menuitem', onclick },
+      icon(DOOR),
+      element('span', {}, element('b', {}, sayOfMembership('leaveChannel')), ' ',
+        element('small', { className: 'muted' }, sayOfMembership('leaveHelp'))));
   }
 
   /** @param {KeyboardEvent} event */

@@ -6,8 +6,8 @@ import { say } from './sentences.js';
 
 /**
  * @typedef {SettingValues['finalidade']} Purpose
- * @typedef {'politica' | 'contato' | 'anuncios' | 'robos_reservados' | 'provas_dias' | 'fixar_e_chamar'}
- *   Setting
+ * @typedef {'politica' | 'contato' | 'anuncios' | 'robos_reservados' | 'provas_dias' | 'fixar_e_chamar'
+ *   | 'adesao'} Setting
  * @typedef {[Setting, SettingValues[Setting]]} Proposal
  */
 
@@ -23,7 +23,7 @@ const PROPOSALS = {
     ['provas_dias', EVIDENCE_DAYS],
   ],
   universidade: [['provas_dias', EVIDENCE_DAYS]],
-  equipe: [['fixar_e_chamar', true]],
+  equipe: [['fixar_e_chamar', true], ['adesao', true]],
 };
 
 /**
@@ -38,9 +38,10 @@ const proposalsFor = (purpose, settings) => PROPOSALS[purpose].filter(
  * @param {AccountSettings} settings The board's current ones.
  * @param {(purpose: Purpose) => void} changed
  * @param {() => boolean} admitsGuests Call `explain` when its answer changes.
- * @param {boolean} isSetup Only the setup has a first channel.
+ * @param {Setting[]} omitted Only the setup has a first channel. Only a board that is not in use yet can
+ *   switch joining on without its dialog.
  */
-export function purposeChoice(settings, changed, admitsGuests, isSetup = false) {
+export function purposeChoice(settings, changed, admitsGuests, omitted = ['anuncios', 'adesao']) {
   let chosen = settings.finalidade;
   /** @type {{proposal: Proposal, box: HTMLInputElement}[]} */
   let offers = [];
@@ -56,7 +57,7 @@ export function purposeChoice(settings, changed, admitsGuests, isSetup = false) 
     chosen = purpose;
     explain();
     const checked = purpose !== settings.finalidade; // Otherwise an administrator has declined them before.
-    offers = proposalsFor(purpose, { ...settings, anuncios: !isSetup }).map((proposal) =>
+    offers = proposalsFor(purpose, settings).filter(([setting]) => !omitted.includes(setting)).map((proposal) =>
       ({ proposal, box: element('input', { type: 'checkbox', value: proposal[0], checked }) }));
     const rows = offers.map(({ proposal: [setting, value], box }) =>
       element('label', { className: 'tick' }, box, element('span', {}, say(setting, { value: `${value}` }))));

@@ -22,6 +22,7 @@ export const say = sentenceTable({
   anuncios: 'The first channel, which everybody reads, is only for announcements',
   robos_reservados: 'Only administrators add bots',
   fixar_e_chamar: 'Everybody may pin posts and use @all in public channels, except announcements',
+  adesao: 'On an invite-only board, people join the channels that they care about. Everybody is in the first.',
   provas_dias: 'Administrators keep a reported post for {value} days after its deletion',
   needsPasswords: 'Private messages can be restricted only if everybody has a password. '
     + 'Change who may join, or untick that proposal.',

@@ -44,11 +44,20 @@ export const tabsOf = (board, space, current) => inSpaceOrder(
   board, board.namedChannels().filter((each) => rowOf(board, each) === space || `#${each}` === current));
 
 /**
+ * Whether the user was added to a channel, has joined it, or has chosen its notification level, even Muted.
+ * @type {(board: Store, channel: string) => boolean}
+ */
+const isOwn = (board, channel) =>
+  [board.secret, board.joined, board.forEverybody, board.levels].some((channels) => channels.has(channel));
+
+/**
  * Groups channels by space. With a filter, every matching channel is listed on its own.
+ * Without one, a channel that the user is not in is listed only while it is open or has something for them.
  * @param {Store} board
  * @param {string | null} filter Its words may come in any order, as in "7b chat". Null matches nothing.
  * @param {string | undefined} current The open conversation.
- * @param {number} limit For each list, so that archived channels never displace active ones.
+ * @param {number} limit For each list, so that archived channels never displace active ones. Unless there is a
+ *   filter, it doesn't apply to the active channels that are the user's own.
  * @param {string[]} starred These are listed elsewhere, though a space keeps all its channels.
  */
 export function groupChannels(board, filter, current, limit, starred = []) {
@@ -56,7 +65,10 @@ export function groupChannels(board, filter, current, limit, starred = []) {
   const title = (/** @type {string} */ channel) => board.shown(`#${channel}`);
   const matches = (/** @type {string} */ channel) =>
     words.every((/** @type {string} */ word) => fold(`${channel} ${title(channel)}`).includes(word));
-  const found = filter === null ? [] : board.namedChannels().filter((each) => !filter || matches(each));
+  const isImportant = (/** @type {string} */ channel) =>
+    current === `#${channel}` || board.unread.count(`#${channel}`) > 0;
+  const isListed = (/** @type {string} */ channel) => !board.isOutside(channel) || isImportant(channel);
+  const found = filter === null ? [] : board.namedChannels().filter(filter ? matches : isListed);
 
   /** @type {Map<string, string[]>} The key '' has the channels that are listed outside any space. */
   const bySpace = new Map([['', []]]);
@@ -67,17 +79,18 @@ export function groupChannels(board, filter, current, limit, starred = []) {
     bySpace.get(key)?.push(channel);
   }
   const channelsIn = (/** @type {string} */ space) => bySpace.get(space) ?? [];
-  const isImportant = (/** @type {string} */ channel) =>
-    current === `#${channel}` || board.unread.count(`#${channel}`) > 0;
 
   /** @type {(isArchived: boolean) => {channels: string[], spaces: SpaceGroup[], left: number}} */
   const part = (isArchived) => {
     const belongs = (/** @type {string} */ name) => name && board.archived.has(name) === isArchived;
     const hasImportant = (/** @type {string} */ space) => channelsIn(space).some(isImportant);
-    const channels = choose(channelsIn('').filter(belongs), '', isImportant, limit, title);
+    const all = channelsIn('').filter(belongs);
+    const own = new Set(filter || isArchived ? [] : all.filter((channel) => isOwn(board, channel)));
+    const others = choose(all.filter((channel) => !own.has(channel)), '', isImportant, limit, title);
+    const channels = choose([...own, ...others.names], '', Boolean, Infinity, title).names;
     const spaces = choose([...bySpace.keys()].filter(belongs), '', hasImportant, limit, board.spaceTitle);
     const group = (/** @type {string} */ key) => ({ key, channels: inSpaceOrder(board, channelsIn(key)) });
-    return { channels: channels.names, spaces: spaces.names.map(group), left: channels.left + spaces.left };
+    return { channels, spaces: spaces.names.map(group), left: others.left + spaces.left };
   };
   const [active, archived] = [part(false), part(true)];
   return { active, archived, count: found.length, left: active.left + archived.left };

@@ -28,6 +28,7 @@ import { unreadCue } from './unread-cue.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
+const MOST_CHANNELS = 250; // besides the user's own, since everybody may be in all of a company's
 const FOUND_PEOPLE = 20;
 
 export class Sidebar {
@@ -137,7 +138,7 @@ export class Sidebar {
     const { sign, text } = parseFilter(filter);
     this.peopleSearch.update(filter && sign !== '#' ? text : null);
     const starred = filter ? [] : starredNames(board);
-    const channels = groupChannels(board, sign === '@' ? null : text, this.current(), MOST, starred);
+    const channels = groupChannels(board, sign === '@' ? null : text, this.current(), filter ? MOST : MOST_CHANNELS, starred);
     const { gap, isFiltered, found } = this.peopleSearch;
     const reachable = isFiltered && gap !== 'noSearch' ? found : undefined; // offline, nobody can tell
     const people = filter && sign !== '#'
@@ -196,14 +197,15 @@ export class Sidebar {
       const here = key[0] === '@' && name !== board.user && board.isHere(name);
       const archived = key[0] === '#' && board.archived.has(name);
       const muted = isChannel && board.isMuted(name);
+      const outside = isChannel && board.isOutside(name);
       const kinds = isChannel ? showSign(face, board, name) : [];
       const unread = board.unread.count(key);
       const prominent = board.unread.isProminent(key);
       if (key[0] === '@' && isOutdated(face, displayName(name), hueOf(name))) paintAvatar(face, name);
-      if (isOutdated(item, shown, isCurrent, here, archived, muted, kinds.join(), unread > 0, prominent)) {
+      if (isOutdated(item, shown, isCurrent, here, archived, muted, outside, kinds.join(), unread > 0, prominent)) {
         patch(label, { textContent: shown, ...((isGroup || board.spaceOf(key)) && { title: shown }) });
         patch(link, { 'aria-current': isCurrent ? 'page' : null });
-        const classes = { here, archived, muted, prominent, unread: unread > 0 };
+        const classes = { here, archived, muted, outside, prominent, unread: unread > 0 };
         for (const [each, isSet] of Object.entries(classes)) link.classList.toggle(each, Boolean(isSet));
         patch(spoken, { textContent: isGroup ? ` (${sayOfNames('group')})` : here ? say('here') : archived ? ` (${say('archived')})` : kinds.map((kind) => ` (${say(kind)})`).join('') });
       }

@@ -47,10 +47,10 @@ export class Spaces {
 
   /** The channels whose posts can be listed. */
   get sources() {
-    const { spaces, archived, threaded, announcements, isMuted } = this.store;
+    const { spaces, archived, threaded, announcements, isMuted, isOutside } = this.store;
     return [
       ...[...threaded].filter((name) => spaces.has(name)),
-      ...[...announcements].filter((name) => !isMuted(name)),
+      ...[...announcements].filter((name) => !isMuted(name) && !isOutside(name)),
     ].filter((name) => !archived.has(name));
   }
 

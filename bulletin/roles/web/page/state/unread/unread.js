@@ -209,7 +209,7 @@ export class Unread {
     if (post.deleted || post.imported || this.store.isBlocked(post)) return false;
     if (this.#isCovered(name, seq, root)) return false;
     if (isMention ?? wasMention) unread.mentions.set(seq, root);
-    else unread.others = withNumber(unread.others, seq);
+    else if (!this.store.isOutside(post.channel)) unread.others = withNumber(unread.others, seq);
     if (post.responde && this.store.foldsReplies(name)) unread.replies = withNumber(unread.replies ?? [], seq);
     if (namesUser(post, this.store.user)) (unread.named ??= new Set()).add(seq);
     else unread.named?.delete(seq);
@@ -475,7 +475,8 @@ export class Unread {
 
   /** @type {(name: string) => boolean} Archiving clears the chatter, but not mentions or announcements. */
   #countsChatter = (name) =>
-    this.#isCounted(name) && (!this.store.isArchived(name) || this.store.announcements.has(name.slice(1)));
+    this.#isCounted(name) && !this.store.isOutside(name.slice(1))
+    && (!this.store.isArchived(name) || this.store.announcements.has(name.slice(1)));
 
   /**
    * Counts the posts that are not meant for the user. In a team's channel, the replies among them appear only

@@ -39,6 +39,8 @@ export const say = sentenceTable({
   makeGuestQuestion: 'Make {name} a guest?',
   makeGuestHelp: '{name} will keep only the channels and spaces to which they were added, '
     + 'and will see only the people there.',
+  losesJoined: 'They will leave the public channels where they are an ordinary member.',
+  keepsChannels: 'They will keep {channels}.',
   lostWebhooks: 'Their webhooks will be revoked: {names}.',
   makeMember: 'Make a member',
   makeMemberQuestion: 'Make {name} a member?',
