@@ -1,11 +1,12 @@
 """Warns before a command leaves classes without a teacher. It refuses nothing: a removal may be urgent."""
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
+from functools import partial
 
 from bulletin.cli.output import Printer, name_list
 from bulletin.client.api import Board
+from bulletin.client.paging import fetch_pages
 from bulletin.core.errors import N_
-from bulletin.core.operations.space_replies import Space, SpaceList
 from bulletin.core.operations.spaces import ListSpaces
 from bulletin.core.operations.table import ReadLevel
 
@@ -27,23 +28,13 @@ async def warn_before_leaving_staff(show: Printer, board: Board, space: str, use
     warn_of_no_teacher(show, [each.name for each in (await board.ask(query)).spaces])
 
 
-async def warn_before_revocation(
-    show: Printer, ask: Callable[[ListSpaces], Awaitable[object]], teachers: Collection[str]
-) -> None:
-    """Name the classes that depend on these people being teachers.
-
-    :param ask: sends a query with an administrator's rights.
-    """
-    classes: list[Space] = []
-    has_more = bool(teachers)
-    while has_more:
-        after = classes[-1].name if classes else None
-        page = await ask(
-            ListSpaces(ReadLevel.LINEARIZABLE, everything=True, after=after, depending_on=tuple(teachers))
-        )
-        assert isinstance(page, SpaceList)
-        classes += page.spaces
-        has_more = page.more and bool(page.spaces)
+async def warn_before_revocation(show: Printer, board: Board, teachers: Collection[str]) -> None:
+    """Name the classes that depend on these people being teachers. ``board`` needs an administrator's rights."""
+    if not teachers:
+        return
+    query = partial(ListSpaces, ReadLevel.LINEARIZABLE, everything=True, depending_on=tuple(teachers))
+    pages = await fetch_pages(lambda after: board.ask(query(after=after)), lambda page: page.spaces)
+    classes = [each for page in pages for each in page.spaces]
     warn_of_no_teacher(show, [each.name for each in classes if set(each.teachers).issubset(teachers)])
     if older := [each.name for each in classes if each.approval == "creator" and each.creator in teachers]:
         warning = N_(

@@ -44,6 +44,7 @@ their fields. Its modules are internal:
     renewal                   renews a login while it is in use
     attachments, downloads    transferring files; saving them
     outgoing_files            the resumable uploads of a post
+    paging                    fetches all pages of a list
     request_window            limits the requests of one kind that are in flight
     suggestions               known names, for completion and corrections
     cluster_status            queries to the reference

@@ -21,10 +21,11 @@ from bulletin.client.dispatcher import BACKLOG_MAX, Dispatcher, Feed, Handler, d
 from bulletin.client.mistakes import log
 from bulletin.client.outages import RETRY_SECONDS, outlast_outage
 from bulletin.client.outgoing_files import Descriptions, Files, sources_of
+from bulletin.client.paging import fetch_pages
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code
-from bulletin.core.limits import PAGE_POSTS_MAX, USERS_MAX
+from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.operations.basics import History, Publish, Send
 from bulletin.core.operations.bots import AddBot, Bot, ListBots, ListUpdates, RevokeBot, Updates
 from bulletin.core.operations.logins import EndLogins, Grant, GrantList, ListGrants
@@ -91,13 +92,10 @@ class BotOperations(ConversationOperations):
 
     async def bots(self) -> list[Bot]:
         """Return the user's bots, or for an administrator all bots."""
-        bots: list[Bot] = []
-        while len(bots) < USERS_MAX:  # bounded, in case a broker always reports more
-            page = await self.ask(ListBots(_LEVEL, self.user, bots[-1].name if bots else ""))
-            bots += page.bots
-            if not (page.more and page.bots):
-                break
-        return bots
+        pages = await fetch_pages(
+            lambda after: self.ask(ListBots(_LEVEL, self.user, after)), lambda page: page.bots
+        )
+        return [bot for page in pages for bot in page.bots]
 
     async def grants(self) -> GrantList:
         """Return the bots, webhooks and links that the user has created, which outlast a change of password."""

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from bulletin.client.connection import BoardConnection
 from bulletin.client.links import NewLink, link_url, new_link_key
+from bulletin.client.paging import fetch_pages
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
@@ -25,7 +26,7 @@ from bulletin.core.board.settings import (
     PURPOSE,
     QUIET_HOURS,
 )
-from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
+from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.operations import channel_replies, channels, people as requests, people_replies as replies
 from bulletin.core.operations.english import english_settings, wire_value
 from bulletin.core.operations.replies import LoggedIn, PublishedPage, Reply
@@ -64,14 +65,7 @@ class CommunityOperations(ABC):
 
     async def people(self) -> list[replies.Person]:
         """Return all users with their details, oldest first. Removed users are included."""
-        people: list[replies.Person] = []
-        while len(people) < USERS_MAX:  # bounded, in case a broker always reports more
-            after = people[-1].name if people else None
-            page = await self.ask(requests.ListPeople(_LEVEL, self.user, after=after))
-            people += page.people
-            if not (page.more and page.people):
-                break
-        return people
+        return [person for page in await fetch_people_pages(self) for person in page.people]
 
     async def person(self, name: str) -> replies.Person | None:
         """Return a user's details, or None if a webhook has taken the name.
@@ -312,3 +306,11 @@ class CommunityOperations(ABC):
     async def pause_notifications(self, seconds: float | None = 3600) -> None:
         """Pause notifications on all the user's devices, or resume them with None."""
         await self.set(PAUSE, seconds)
+
+
+async def fetch_people_pages(board: CommunityOperations) -> list[replies.People]:
+    """Return the pages that list all users, with the fields that `Board.people` leaves out."""
+    return await fetch_pages(
+        lambda after: board.ask(requests.ListPeople(_LEVEL, board.user, after=after)),
+        lambda page: page.people,
+    )

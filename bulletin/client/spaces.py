@@ -7,6 +7,7 @@ from bulletin.client.arguments import wrong_type
 from bulletin.client.connection import Refused
 from bulletin.client.directory import DirectoryOperations
 from bulletin.client.links import NewLink
+from bulletin.client.paging import fetch_pages
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.settings import (
     ARCHIVED,
@@ -138,9 +139,9 @@ class SpaceOperations(DirectoryOperations):
         self, names: Iterable[str] | None = None, *, everything: bool = False, local: bool = False
     ) -> list[replies.Space]:
         """Return the user's spaces, or those among ``names``. Administrators may name any, or list all."""
-        found: list[replies.Space] = []
         level = ReadLevel.LOCAL if local else _LEVEL
         if names is not None:
+            found: list[replies.Space] = []
             wanted = tuple(sorted({names} if isinstance(names, str) else {*names}))
             for start in range(0, len(wanted), requests.SPACES_PER_PAGE):
                 request = requests.ListSpaces(
@@ -148,14 +149,11 @@ class SpaceOperations(DirectoryOperations):
                 )
                 found += (await self.ask(request)).spaces
             return found
-        while True:
-            request = requests.ListSpaces(
-                level, self.user, None, everything, found[-1].name if found else None
-            )
-            page = await self.ask(request)
-            found += page.spaces
-            if not (page.more and page.spaces and page.spaces[-1].name > (request.after or "")):
-                return found
+        pages = await fetch_pages(
+            lambda after: self.ask(requests.ListSpaces(level, self.user, everything=everything, after=after)),
+            lambda page: page.spaces,
+        )
+        return [space for page in pages for space in page.spaces]
 
     async def space_channels(self, space: str) -> dict[str, str]:
         """Return the names of a space's channels by title. Other methods take those names."""

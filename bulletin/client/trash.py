@@ -1,5 +1,6 @@
 """The coroutines of `Board` that use the trash."""
 
+from bulletin.client.paging import fetch_pages
 from bulletin.client.spaces import SpaceOperations
 from bulletin.core.operations import trash as requests
 from bulletin.core.operations.table import ReadLevel
@@ -29,10 +30,8 @@ class TrashOperations(SpaceOperations):
 
     async def trashed(self) -> list[requests.TrashedItem]:
         """Return the spaces and channels in the trash that this user owns. Administrators get all."""
-        found: list[requests.TrashedItem] = []
-        while True:
-            request = requests.ListTrash(ReadLevel.LINEARIZABLE, self.user, found[-1].name if found else None)
-            page = await self.ask(request)
-            found += page.items
-            if not (page.more and page.items and page.items[-1].name > (request.after or "")):
-                return found
+        pages = await fetch_pages(
+            lambda after: self.ask(requests.ListTrash(ReadLevel.LINEARIZABLE, self.user, after)),
+            lambda page: page.items,
+        )
+        return [item for page in pages for item in page.items]

@@ -630,8 +630,8 @@ class SyncTests(SpaceCase):
                 ("7C", "caio", "creator"),
             )
         )
-        screen, ask = CapturedConsole(), AsyncMock(return_value=SpaceList(tuple(spaces)))
-        self.successResultOf(warn_before_revocation(Printer(screen.console, Language()), ask, ["bia"]))
+        screen, board = CapturedConsole(), AsyncMock(**{"ask.return_value": SpaceList(tuple(spaces))})
+        self.successResultOf(warn_before_revocation(Printer(screen.console, Language()), board, ["bia"]))
         self.assertEqual(re.findall(r"7\w", "".join(screen.stderr_lines)), ["7A"])
 
     def test_a_deleted_name_does_not_update_a_similar_space(self):

@@ -5,6 +5,7 @@ from typing import Final
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import describe_refusal, shown_name
 from bulletin.cli.parser import YES, Argument, command
+from bulletin.client.paging import fetch_pages
 from bulletin.core.board import settings
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.core.operations.contact import PreviewContact, Unsupervised
@@ -72,13 +73,11 @@ async def approve(admin: Admin, channels: list[str]) -> None:
 
 
 async def _fetch_preview(admin: Admin, rule: str) -> tuple[int, list[Unsupervised]]:
-    found: list[Unsupervised] = []
-    while True:
-        after = found[-1].name if found else ""
-        page = await admin.board.ask(PreviewContact(ReadLevel.LINEARIZABLE, rule, after))
-        found += page.unsupervised
-        if not page.more:
-            return page.teachers, found
+    pages = await fetch_pages(
+        lambda after: admin.board.ask(PreviewContact(ReadLevel.LINEARIZABLE, rule, after)),
+        lambda page: page.unsupervised,
+    )
+    return pages[-1].teachers, [each for page in pages for each in page.unsupervised]
 
 
 def _show_preview(admin: Admin, teachers: int, unsupervised: list[Unsupervised]) -> None:

@@ -78,7 +78,7 @@ async def warn_of_lost_roles(admin: Admin, leaving: Collection[str]) -> None:
     if spaces := sorted(lost - kept):
         warning = N_("These spaces lose their last owner: {spaces}. Appoint others with 'space owner'.")
         admin.show.notice(warning, spaces=name_list(spaces, len(spaces)))
-    await warn_before_revocation(admin.show, admin.board.ask, teachers)
+    await warn_before_revocation(admin.show, admin.board, teachers)
 
 
 async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, teacher: bool) -> None:
@@ -88,7 +88,7 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
         (each.is_administrator and not administrator) or (each.may_invite and not teacher)
         for each in page.people
     ):
-        await warn_before_revocation(admin.show, admin.board.ask, [name])
+        await warn_before_revocation(admin.show, admin.board, [name])
 
 
 async def remove_user(

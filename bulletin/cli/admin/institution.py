@@ -5,6 +5,7 @@ from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.parser import YES, Argument, command
+from bulletin.client.paging import fetch_pages
 from bulletin.core.board.settings import (
     INVITE_ONLY,
     POLICY,
@@ -31,13 +32,11 @@ _DESCRIPTIONS: Final = {
 
 
 async def _fetch_teachers_and_owners(admin: Admin) -> list[TeacherOrOwner]:
-    people: list[TeacherOrOwner] = []
-    while True:
-        after = people[-1].name if people else ""
-        page = await admin.board.ask(ListTeachers(ReadLevel.LINEARIZABLE, after=after))
-        people += page.people
-        if not page.more:
-            return people
+    pages = await fetch_pages(
+        lambda after: admin.board.ask(ListTeachers(ReadLevel.LINEARIZABLE, after=after)),
+        lambda page: page.people,
+    )
+    return [each for page in pages for each in page.people]
 
 
 def _print_people(admin: Admin, people: Iterable[TeacherOrOwner]) -> None:

@@ -10,7 +10,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin import departures
-from bulletin.cli.admin.accounts import fetch_people_pages, fetch_user_page, fetch_user_settings
+from bulletin.cli.admin.accounts import fetch_user_page, fetch_user_settings
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.links import print_link
 from bulletin.cli.admin.open_invitations import KEEP_INVITATIONS
@@ -22,6 +22,7 @@ from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_delete
 from bulletin.cli.output import format_time, name_list
 from bulletin.cli.parser import YES, Argument, Command, command, run_subcommand, subcommand
 from bulletin.cli.progress import Progress
+from bulletin.client.community import fetch_people_pages
 from bulletin.core.board import settings
 from bulletin.core.board.commands import Value
 from bulletin.core.errors import N_

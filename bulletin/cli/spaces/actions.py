@@ -255,7 +255,7 @@ async def allow_invites(
     people, _ = await _people(client, _with_stdin(client, words), removes=not allowed, **choice)
     if not allowed and (await client.board.settings(mine=True))[ADMINISTRATOR]:
         leaving = [each.name for each in people if each.may_invite and not each.is_administrator]
-        await warn_before_revocation(client.show, client.board.ask, leaving)
+        await warn_before_revocation(client.show, client.board, leaving)
     if dry_run:
         changing = [each.name for each in people if each.may_invite != allowed]
         _show_dry_run(client, changing, may_invite=allowed)

@@ -34,6 +34,7 @@ from bulletin.cli.spaces.sync_plan import (
 )
 from bulletin.cli.spaces.sync_preview import show_preview, show_totals
 from bulletin.client.api import Board
+from bulletin.client.community import fetch_people_pages
 from bulletin.client.connection import Refused
 from bulletin.client.space_names import folded, unavailable_names
 from bulletin.core.board.settings import (
@@ -49,8 +50,6 @@ from bulletin.core.class_lists.headings import Column
 from bulletin.core.class_lists.status import Status
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.operations.people import ListPeople
-from bulletin.core.operations.people_replies import Person
 from bulletin.core.operations.space_replies import Space
 from bulletin.core.operations.spaces import ListSpaces
 from bulletin.core.operations.table import ReadLevel
@@ -282,17 +281,12 @@ class Sync:
 
 async def _load_accounts(board: Board) -> Accounts:
     """List everybody. A registrar's file names most of them, so lookups would take more requests."""
-    people: list[Person] = []
-    unverified: set[str] = set()
-    claimed: dict[str, str] = {}
-    while True:
-        after = people[-1].name if people else None
-        page = await board.ask(ListPeople(ReadLevel.LINEARIZABLE, board.user, after=after))
-        people += page.people
-        unverified.update(page.unverified)
-        claimed.update((each.user, each.name) for each in page.claimed)
-        if not (page.more and page.people):
-            return Accounts(people, unverified, claimed)
+    pages = await fetch_people_pages(board)
+    return Accounts(
+        [person for page in pages for person in page.people],
+        {name for page in pages for name in page.unverified},
+        {each.user: each.name for page in pages for each in page.claimed},
+    )
 
 
 def _check_ids(enrolments: Enrolments, accounts: Accounts, removal: Removal) -> None:
