@@ -44,7 +44,7 @@ def measure(directory):
         ("reply counts of 50 posts", ThreadSizes(head.number, head.seq - 50, None), 1000),
         ("a thread", Thread(head.number, head.seq // 2, 0), 50),
     ):
-        query = SearchQuery("", None, frozenset(), "", None, limit, selection=selection)
+        query = SearchQuery.of(selection, limit)
         latencies = []
         for _ in range(SEARCHES):
             clock = time.perf_counter()

@@ -129,6 +129,19 @@ class SearchQuery:
     only_respelled: bool = False
     omits_channels: bool = attrs.field(default=False, eq=False)
 
+    @classmethod
+    def of(
+        cls,
+        selection: Selection,
+        limit: int,
+        *,
+        channel: str | None = None,
+        readable: frozenset[str] = frozenset(),
+        before: int | None = None,
+    ) -> SearchQuery:
+        """Return a query for the posts of a selection, whatever their words."""
+        return cls("", channel, readable, "", before, limit, selection=selection)
+
     @property
     def channels(self) -> frozenset[str]:
         """The only channels to search. Without any, and without partners, the search covers everything."""

@@ -19,7 +19,7 @@ async def check_claim(board: StateMachine, user: str) -> None:
     if not _is_guarded(board, user):
         return
     selection = PartnersOf(user, board.streams.by_name[user].number)
-    query = SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
+    query = SearchQuery.of(selection, 0)
     page = await Read(IndexQuery(ReadLevel.LINEARIZABLE, query), trusted=True)
     assert isinstance(page, PartnerPage)
     # The read may have caught up with an earlier attempt of this login.

@@ -58,7 +58,7 @@ async def list_updates(
     if not streams:
         return Updates((), at_end)
     selection = ClockRange(frozenset(streams), after, end)
-    table_query = SearchQuery("", None, frozenset(), "", None, query.limit, selection=selection)
+    table_query = SearchQuery.of(selection, query.limit)
     page = await Read(IndexQuery(ReadLevel.LOCAL, table_query), trusted=True, is_fresh=True)
     assert isinstance(page, HistoryPage)
     reader = _Reader(board, request, query)  # The user may have lost access during the read.

@@ -145,7 +145,7 @@ async def _list_saved(context: RequestContext, query: ListSaved) -> SavedPage:
     # A read that finds an expired post is repeated until the tables have dropped it.
     places = [(name, seq) for name, seq in map(split_post_key, items) if seq > _purged(board, name)]
     listed = Listed(tuple((board.streams.by_name[name].number, seq) for name, seq in places))
-    search = SearchQuery("", None, frozenset(), "", None, PAGE_POSTS_MAX, selection=listed)
+    search = SearchQuery.of(listed, PAGE_POSTS_MAX)
     page = await Read(IndexQuery(ReadLevel.LOCAL, search), trusted=True, is_fresh=True)
     assert isinstance(page, HistoryPage)
     posts = {post_key(post.stream, post.seq): post for post in page.posts}

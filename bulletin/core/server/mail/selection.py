@@ -136,7 +136,7 @@ class Selection:
     async def _read(
         self, job: Request, selection: ClockRange | Listed, *, is_fresh: bool = False
     ) -> HistoryPage:
-        query = SearchQuery("", None, frozenset(), "", None, _POSTS_PER_READ, selection=selection)
+        query = SearchQuery.of(selection, _POSTS_PER_READ)
         read = Read(IndexQuery(ReadLevel.LOCAL, query), trusted=True, is_fresh=is_fresh)
         page = await self._mail.read(job, read)
         assert isinstance(page, HistoryPage)

@@ -43,7 +43,7 @@ def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPost
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
     authors = frozenset[str]().union(*map(board.settings.bots.with_bots, (query.author, *query.others)))
     selection = ByAuthors(authors, query.cursor, board.settings.anonymous.posts_of(authors))
-    return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)
+    return SearchQuery.of(selection, BATCH_POSTS)
 
 
 @resolves(ListLeftPosts, Askers.MEMBERS_AND_GUESTS)

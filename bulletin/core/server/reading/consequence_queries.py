@@ -43,7 +43,7 @@ def _preview_change(board: StateMachine, request: Request, query: PreviewChange)
         settings.posts.purged_seq(channel),
         settings.posts.bulk_deleted(channel),
     )
-    return SearchQuery("", None, frozenset(), "", None, 1, selection=selection)
+    return SearchQuery.of(selection, 1)
 
 
 def _privacy_change(query: PreviewChange) -> SettingChange:

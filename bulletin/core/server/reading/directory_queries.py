@@ -198,7 +198,7 @@ def _read_class_list(board: StateMachine, request: Request, query: ReadClassList
         query.name_columns,
         query.group_columns,
     )
-    return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
+    return SearchQuery.of(selection, 0)
 
 
 @builds_reply(ClassListPage)
@@ -234,7 +234,7 @@ def _list_partners(board: StateMachine, request: Request, query: ListPartners) -
     if not may_read(board.settings, request.user, request.auth_method, StreamKind.INBOX, user):
         raise forbidden(request)
     selection = PartnersOf(user, board.streams.by_name[user].number)
-    return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
+    return SearchQuery.of(selection, 0)
 
 
 @builds_reply(PartnerPage)

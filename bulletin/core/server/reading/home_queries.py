@@ -61,7 +61,7 @@ def _home(board: StateMachine, request: Request, query: ShowHome) -> SearchQuery
         unread=announcements_state(board, user, announcing, query.positions),
         spaces={name: name for name in announcing} | spaces,
     )
-    return SearchQuery("", None, frozenset(), "", None, PAGE_POSTS_MAX, selection=sections)
+    return SearchQuery.of(sections, PAGE_POSTS_MAX)
 
 
 @builds_reply(HomePage)

@@ -34,13 +34,13 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
         query.by_last_reply,
         settings.posts.last_reopening,
     )
-    return SearchQuery("", channel, frozenset(), "", None, query.limit, selection=selection)
+    return SearchQuery.of(selection, query.limit, channel=channel)
 
 
 @resolves(ListUnanswered, Askers.CHANNEL_READERS)
 def _list_unanswered(board: StateMachine, _request: Request, query: ListUnanswered) -> SearchQuery:
     selection = queue_of(board, query.channel)
-    return SearchQuery("", query.channel, frozenset(), "", None, PAGE_POSTS_MAX, selection=selection)
+    return SearchQuery.of(selection, PAGE_POSTS_MAX, channel=query.channel)
 
 
 def queue_of(board: StateMachine, channel: str) -> Unanswered:
@@ -66,7 +66,7 @@ def moderators_of(settings: BoardSettings, channel: str) -> tuple[str, ...]:
 def one_thread(board: StateMachine, channel: str, root: int) -> SearchQuery:
     """Return the query for a list that has only this thread."""
     selection = ThreadRoots(board.streams.by_name[channel].number, root - 1, root + 1, None)
-    return SearchQuery("", channel, frozenset(), "", None, 1, selection=selection)
+    return SearchQuery.of(selection, 1, channel=channel)
 
 
 def thread_list(board: StateMachine, query: Query, found: ThreadPage, page: HistoryPage) -> ThreadList:

@@ -79,15 +79,15 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         if not may_read(settings, request.user, request.auth_method, StreamKind.INBOX, user):
             raise forbidden(request)
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
-        return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
+        return SearchQuery.of(messages, COUNTED_MAX)
     for_user = _selection_for(board, user)
     readable = board.settings.channels.readable_by(request.user)
     if isinstance(query, ListMentions):
         selection = attrs.evolve(for_user, with_roots=query.with_roots)
-        return SearchQuery("", None, readable, "", query.before, query.limit, selection=selection)
+        return SearchQuery.of(selection, query.limit, readable=readable, before=query.before)
     if query.final:
         state = _unread_state(board, request, query, for_user)
-        return SearchQuery("", None, readable, "", None, COUNTED_MAX, selection=state)
+        return SearchQuery.of(state, COUNTED_MAX, readable=readable)
     positions = frozenset(
         (head.number, seq)
         for channel, seq in _read_seqs(board, user).items()
@@ -102,7 +102,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         thread_positions=_thread_values(board, THREAD_READ, user),
         uncounted_after=ranges,
     )
-    return SearchQuery("", None, readable - muted, "", None, COUNTED_MAX, selection=selection)
+    return SearchQuery.of(selection, COUNTED_MAX, readable=readable - muted)
 
 
 def _selection_for(board: StateMachine, user: str) -> ForUser:
@@ -178,7 +178,7 @@ def unread_posts_query(board: StateMachine, user: str, names: Iterable[str]) -> 
     read = frozenset((*thread, seq) for thread, seq in threads.items())
     mentions = attrs.evolve(_selection_for(board, user), thread_positions=read)
     state = UnreadState(mentions, joined, tuple(channels), {}, {}, {}, ())
-    return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=state)
+    return SearchQuery.of(state, COUNTED_MAX)
 
 
 def announcements_state(board: StateMachine, user: str, names: Iterable[str], sent: str) -> UnreadState:

@@ -198,7 +198,7 @@ async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings
         with_deleted=operation.everything,
         anonymous_posts=settings.anonymous.posts_of(authors),
     )
-    query = SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=recent)
+    query = SearchQuery.of(recent, BATCH_POSTS)
     page = await read_for_write(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
     # A deleted channel's name may have gone to a group conversation during the read.
     posts = [post for post in page.posts if is_included(post.kind, post.stream)]
