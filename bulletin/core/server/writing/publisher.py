@@ -16,22 +16,20 @@ from typing import Final
 from bulletin.core.board.access.permissions import is_read_restricted
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.rows import Row, SettingRow, StreamRow
+from bulletin.core.board.setting_rules import Reader
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BANNED,
-    BLOCKED,
     BOARD_NAME,
     CHANNEL_POLICY,
     DISPLAY_NAME,
     MUTED,
-    MUTED_CONVERSATION,
-    NOTIFY,
     PASSWORD,
-    PAUSE,
     PINNED,
     POLICY,
-    QUIET_HOURS,
+    READ_POSITION,
     ROLE,
+    RULES,
 )
 from bulletin.core.board.state import BoardState
 from bulletin.core.clocks import Instant, LamportClock
@@ -65,8 +63,8 @@ HEADS_MAX: Final = 16_384
 Beyond that, the one that has gone longest without a new post is forgotten.
 """
 
-_PREFERENCES: Final = NOTIFY, BLOCKED, MUTED_CONVERSATION, QUIET_HOURS, PAUSE
-"""The settings that only their user may read, and that the user's other devices must learn at once."""
+_PREFERENCES: Final = {name for name, rule in RULES.items() if rule.reader is Reader.SELF} - {READ_POSITION}
+"""The settings that a user's other devices must learn at once. Read positions change too often for that."""
 
 
 class Publisher:

@@ -1,10 +1,13 @@
 """Who learns that somebody is online, or has changed a preference."""
 
 from itertools import starmap
+from unittest.mock import ANY
 
+from bulletin.core.board.settings import QUIET_HOURS
 from bulletin.core.wire.publications import ChangeNotice, Presence, read
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
+from tests.support.preferences import PREFERENCES
 
 
 class PresenceTests(SetUpBoardTestCase):
@@ -37,3 +40,11 @@ class PresenceTests(SetUpBoardTestCase):
         self.assertEqual(presence, Presence("bia", presence.clock, presence.timestamp))
         [notice] = self.published_by("set", **self.bia, setting="bloqueado", which="ana", value=True)
         self.assertEqual(notice, ChangeNotice((), notice.clock, notice.timestamp))
+
+    def test_every_preference_wakes_the_users_other_devices_without_a_name(self):
+        self.say(self.ana, "oi")
+        self.cluster.run(6)  # until the beacons of that post have ended
+        for setting, fields in PREFERENCES.items():
+            valid = {"value": "22:00-07:00 UTC"} if setting == QUIET_HOURS else {}
+            published = self.published_by("set", **self.bia, setting=setting, **fields | valid)
+            self.assertEqual(published, [ChangeNotice((), ANY, ANY)], setting)
