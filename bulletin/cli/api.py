@@ -12,19 +12,23 @@ from typing import TYPE_CHECKING, Any, Final, get_args, get_origin
 from bulletin.cli.parser import Argument, command
 from bulletin.cli.plaintext import PlaintextGuard
 from bulletin.client.api import Board
-from bulletin.client.calls import find_operation
+from bulletin.client.calls import find_operation, is_required
 from bulletin.client.operation_descriptions import documentation, public_operations, summary_of, wire_type
 from bulletin.client.plain_fields import convert_form
+from bulletin.core.board.settings import RULES
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
-from bulletin.core.operations.english import CHOICES, VALUES
-from bulletin.core.operations.table import Operation
+from bulletin.core.operations.english import CHOICES, SETTINGS, VALUES
+from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.table import Operation, Write
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.fields import Field
+from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, wrap_paragraph
 from bulletin.runtime.text_input import decode, stdin_closed_error
+from bulletin.transport.endpoints import quote_input
 
 if TYPE_CHECKING:
     from bulletin.cli.command_runner import CommandRunner
@@ -37,22 +41,24 @@ _TYPE_NAMES: Final[dict[object, str]] = {
 }  # fmt: skip
 
 
-def _explain(name: str) -> list[str]:
-    """Return the help of an operation. It is in English, like the docstrings that it comes from."""
+def _explain(name: str, language: Language) -> list[str]:
+    """Return the help of an operation. What comes from docstrings is in English."""
     operation = find_operation(name)
     texts = documentation(operation.request, operation.fields)[1]
+    if operation is SetSetting.operation:
+        settings = sorted(SETTINGS.get(name, name) for name, rule in RULES.items() if rule.is_settable)
+        texts["what"] = language.translate(N_("one of {names}."), names=", ".join(settings))
+        texts["value"] = language.translate(N_("the new value. value:=null removes the setting."))
     rows = [
         (
             _field_usage(operation, attribute, field),
-            ("required. " if _is_required(field) else "optional. ") + texts.get(attribute, ""),
+            ("required. " if is_required(field) else "optional. ") + texts.get(attribute, ""),
         )
         for attribute, field in operation.fields
     ]
+    if issubclass(operation.request, Write):
+        rows.append(("id=TEXT", "optional. " + language.translate(N_("makes the request safe to repeat."))))
     return [*wrap_paragraph(summary_of(operation)), "", *format_columns(rows)]
-
-
-def _is_required(field: Field) -> bool:
-    return field.required and field.name != "user"  # The login names the user.
 
 
 def _field_usage(operation: Operation, attribute: str, field: Field) -> str:
@@ -60,7 +66,7 @@ def _field_usage(operation: Operation, attribute: str, field: Field) -> str:
     is_list = get_origin(kind) is tuple
     item = get_args(kind)[0] if is_list else kind
     if field.name == "ajuste":
-        value = "TEXT"  # There are too many settings to list here.
+        value = "TEXT"  # The settings are too many for this column.
     elif field.name in CHOICES:
         value = "|".join(dict.fromkeys(VALUES[field.name].values()))
     elif isinstance(item, type) and issubclass(item, Enum):
@@ -91,6 +97,8 @@ async def api(client: CommandRunner, operation: str | None, assignments: Sequenc
         _list_operations(client)
         return
     declared, fields = find_operation(operation).fields, _read_fields(operation, assignments)
+    if any(each.required and each.name == "user" and not fields.keys() & each.names for _, each in declared):
+        client.options.require_user()
     has_password = any("password" in each.english and fields.keys() & each.names for _, each in declared)
     # The runner's own client doesn't resolve SPACE/TITLE, and the runner can't tell which fields are channels.
     board = Board(client.link, client.board.user, careful=not client.options["exact"])
@@ -111,7 +119,7 @@ def _list_operations(client: CommandRunner) -> None:
             operation=name,
             summary=summary,
             fields=[field.english for _, field in each.fields],
-            required=[field.english for _, field in each.fields if _is_required(field)],
+            required=[field.english for _, field in each.fields if is_required(field)],
         )
     for line in format_columns(rows):
         client.show.line(line)
@@ -155,7 +163,7 @@ def _read_file(name: str, path: str) -> str:
         text = decode(data).removesuffix("\n")
     except (OSError, UnicodeDecodeError) as error:
         why = error.strerror if isinstance(error, OSError) else error.reason
-        raise UsageError(N_("cannot read {path} as text: {why}"), path=path, why=why) from None
+        raise UsageError(N_("cannot read {path} as text: {why}"), path=quote_input(path), why=why) from None
     if len(data) > REQUEST_BYTES_MAX:
         raise UsageError(N_("the field {field} is larger than a request may be"), field=name)
     if not text:  # An empty value would remove a setting, and a second read of standard input is empty.

@@ -114,7 +114,7 @@ class Command:
     children: tuple[Command, ...] = ()
     ignores: tuple[Option, ...] = ()
     splits_words: bool = False
-    explain: Callable[[str], Sequence[str]] | None = None
+    explain: Callable[[str, Language], Sequence[str]] | None = None
     too_many_arguments: str | None = None
 
     @property
@@ -480,7 +480,7 @@ class CommandParser(ProgramOptions):
         if command is None:
             return self.help()
         if command.explain and arguments:
-            return "\n".join(command.explain(arguments[0]))
+            return "\n".join(command.explain(arguments[0], language))
         # "user erase --help" lacks the name, but asks about the same as "user ana erase --help".
         wanted = [word.lower() for word in arguments[: len(command.arguments) + 1][-1:]]
         options = [word.partition("=")[0] for word in self.words if word.startswith("--")]

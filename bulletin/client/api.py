@@ -830,6 +830,8 @@ class Board(ReportOperations, TrashOperations, BotOperations, LaterOperations):
         to this client's user, and ``id`` makes a write idempotent. A login that is made this way only
         returns its token.
 
+        None omits a field. An optional field must not be an empty text, and ``set`` needs its ``value``.
+
         :raises ValueError: the operation or a field is unknown, or a field would have no effect.
         """
         call = read_call(

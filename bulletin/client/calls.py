@@ -1,6 +1,7 @@
 """Translates between plain dictionaries and the requests and replies of `Board.api`."""
 
 import json
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
@@ -8,14 +9,16 @@ import attrs
 
 from bulletin.client.connection import Refused
 from bulletin.client.operation_descriptions import public_operations
-from bulletin.client.plain_fields import COMMON_FIELDS, read_operation
+from bulletin.client.plain_fields import read_operation
 from bulletin.client.suggestions import closest_match
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import N_, Reason, Refusal
 from bulletin.core.operations.english import with_english_names, with_wire_names
 from bulletin.core.operations.replies import Reply, fields_of_result
+from bulletin.core.operations.settings import SetSetting
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation, Query, Write
 from bulletin.core.wire.envelope import Dialect, Header
+from bulletin.core.wire.fields import Field
 from bulletin.runtime.errors import UsageError
 from bulletin.transport.endpoints import quote_input
 
@@ -48,12 +51,18 @@ def find_operation(name: str) -> Operation:
     operations = public_operations()
     if OPERATIONS_BY_NAME.get(name) in operations:
         return OPERATIONS_BY_NAME[name]
+    name = re.split("[=:@]", name)[0]  # It may be a misplaced field, and so have a secret.
     near = closest_match(name, (each.name_in(Dialect.SERVICE) for each in operations))
     if near is None:
         message = N_("unknown operation {name}. The command 'api' lists the operations")
     else:
         message = N_("unknown operation {name}. Did you mean {near}?")
     raise UsageError(message, name=quote_input(name), near=near)
+
+
+def is_required(field: Field) -> bool:
+    """Return whether `read_call` demands a field. The login names the user, and a setting needs its value."""
+    return (field.required and field.name != "user") or field.name == "valor"
 
 
 def read_call(name: str, fields: Mapping[str, Any], *, user: str, token: str | None, careful: bool) -> Call:
@@ -77,14 +86,25 @@ def read_call(name: str, fields: Mapping[str, Any], *, user: str, token: str | N
         raise Refused(request)
     if ignored:
         raise UsageError(N_("the field {field} would have no effect in this request"), field=min(ignored))
+    _check_omissions(operation, fields)
     return Call(request, incoming.header)
 
 
 def _check_names(name: str, operation: Operation, given: Iterable[str]) -> None:
-    known = {each for _, field in operation.fields for each in field.names} | COMMON_FIELDS
+    known = {each for _, field in operation.fields for each in field.names}
     shown = [field.english for _, field in operation.fields]
     if issubclass(operation.request, Write):
         shown.append("id")
     if unknown := set(given) - known - set(shown):
         message = N_("the operation {operation} has no field {field}. Its fields are: {fields}")
         raise UsageError(message, operation=name, field=quote_input(min(unknown)), fields=", ".join(shown))
+
+
+def _check_omissions(operation: Operation, given: Mapping[str, Any]) -> None:
+    """Refuse what looks like an unset variable or a forgotten word. The defaults could open a private channel."""
+    if operation is SetSetting.operation and all(given.get(name, "") == "" for name in ("valor", "value")):
+        raise UsageError(N_("the setting needs a value. To remove it, give value:=null, or None in Python"))
+    # Servers read an empty text like an omitted field. They check the required ones themselves.
+    required = {name for _, field in operation.fields if is_required(field) for name in field.names}
+    if empty := {name for name, each in given.items() if each == ""} - required:
+        raise UsageError(N_("the field {field} is empty. Give it a value, or leave it out"), field=min(empty))

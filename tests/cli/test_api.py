@@ -65,10 +65,37 @@ class ApiTests(CoreCommandTestCase):
             ("secret", (*post, "secret@-")),
             ("3", (*post, "oi")),
             ("which", ("set", "setting=topic", "channel=geral", "value=x", "which=ana")),
+            ("consistency", (*post, "consistency=local")),
+            ("user", ("home", "user=bia")),
+            ("id", (*post, "id=")),
+            ("private", ("channel", "channel=new", "private=")),
+            ("channel", ("history", "channel=")),
+            ("channel", ("set", "setting=muted", "channel=", "which=ana", "value=60")),
         ):
             self.api(*arguments, status=2)
             self.assertIn(culprit, self.screen.stderr_lines[-1])
         self.assertEqual(self.board.texts(), [])
+
+    def test_only_an_explicit_value_removes_a_setting(self):
+        private = "set", "channel=geral", "setting=private"
+        for removal in "value:=null", "value=false":
+            self.api(*private, "value=true")
+            self.api(*private, status=2)
+            self.api(*private, "value=", status=2)
+            self.assertTrue(self.api("settings", "channel=geral")["settings"]["private"])
+            self.api(*private, removal)
+            self.assertFalse(self.api("settings", "channel=geral")["settings"]["private"])
+
+    def test_mistake_shows_no_secret_and_no_control_character(self):
+        for arguments in (
+            ("password=hunter2", "login"),
+            ("login password=hunter2",),
+            ("login", "hunter2"),
+            ("login", "password:=hunter2"),
+            ("login", "password@\x1b[2J"),
+        ):
+            self.api(*arguments, status=2)
+            self.assertNotRegex(" ".join(self.screen.stderr_lines), "hunter2|\x1b")
 
     def test_refusal_has_status_1_and_is_an_object_only_with_json(self):
         self.assertIsNone(self.api("publish", "message=oi", status=1))
@@ -78,6 +105,13 @@ class ApiTests(CoreCommandTestCase):
     def test_request_in_another_name_is_refused_and_not_repeated_without_the_token(self):
         self.api("publish", "user=bia", "channel=geral", "message=oi", status=1)
         self.assertEqual(self.board.texts(), [])
+
+    def test_without_a_login_only_operations_that_need_a_user_ask_for_one(self):
+        self.environment = {"BULLETIN_USER": "", "XDG_CONFIG_HOME": self.mktemp()}
+        self.api("about")
+        self.api("login", "user=bia")
+        self.api("publish", "channel=geral", "message=oi", status=2)
+        self.assertIn("--user", self.screen.stderr_lines[-1])
 
     def test_channel_may_be_named_by_its_path(self):
         self.api("create_space", "space=calc", "language=en")
@@ -94,3 +128,4 @@ class ApiTests(CoreCommandTestCase):
             text = options.help_about([each["operation"]])
             for field in each["fields"]:
                 self.assertRegex(text, rf"(?m)^  {field}:?=")
+        self.assertRegex(options.help_about(["set"]), r"(?s)\bkeep_days\b.*\n  id=")

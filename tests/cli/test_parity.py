@@ -18,8 +18,7 @@ class OperationTests(CommandTestCase):
     def test_every_operation_is_within_reach_of_a_script(self):
         self.board = self.sockets.board = AgreeableBoard()
         for operation in public_operations():
-            fields = {"user": "ana"} | valid_fields(operation)
-            words = (f"{name}:={json.dumps(value)}" for name, value in fields.items())
+            words = (f"{name}:={json.dumps(value)}" for name, value in valid_fields(operation).items())
             (reply,) = self.run_command("--json", "api", operation.names[1], *words)
             self.assertIs(operation_of(self.board.seen[-1].request), operation)
             sent = {field.english for _, field in fields_of(operation.result) if field.always}
