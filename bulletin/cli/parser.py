@@ -6,7 +6,8 @@ A command is a coroutine that `bulletin.cli.catalogue` lists, decorated with `co
 
 import os
 import sys
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
+from functools import partial
 from importlib import import_module
 from typing import Any, ClassVar, Final
 
@@ -43,6 +44,8 @@ DRY_RUN: Final = Option("dry-run", FLAG, N_("only show what would change"))
 
 _SAFEGUARDS: Final = frozenset({DRY_RUN.name, "unless-in-use"})
 """The options that hold a change back. A subcommand that lacks one refuses even its variable."""
+
+_MISSING: Final = N_("{missing} is missing. Type it like this: {usage}")
 
 
 @attrs.frozen
@@ -91,6 +94,7 @@ class Command:
         receives the chosen one as ``subcommand``, with that one's parameters. A subcommand may be named after
         its first option, such as ``--latest-space``. That option then replaces the arguments and the name.
     :param ignores: options of other subcommands that this one accepts, because scripts pass them to all alike.
+        A notice says that they have no effect.
     :param splits_words: whether a word with spaces counts as several, as in the chat.
     :param explain: returns the help about its first argument, as for ``api OPERATION --help``.
     :param too_many_arguments: a custom error message for too many arguments.
@@ -173,6 +177,11 @@ class Command:
                     near=near,
                     names=", ".join(each.name for each in named),
                 )
+            # An unset variable must not turn "user $NAME remove" into a list that reports success.
+            omitted = next((each for each in self.arguments if each.optional and not values[each.key]), None)
+            if omitted and chosen is not self.children[0]:
+                usage = f"{line} {self.words_for(chosen, language)} {chosen.usage(language)}".strip()
+                raise UsageError(_MISSING, missing=language.translate(omitted.name), usage=usage)
         elif not any(words[:count]):  # A script passes an empty name for none.
             words = []
         line = f"{line} {self.words_for(chosen, language)}"
@@ -199,11 +208,7 @@ class Command:
         """Refuse an option that lacks what it needs, or comes with something that it excludes."""
         labels = {each.key: language.translate(each.name) for each in self.arguments}
         labels |= {each.name: f"--{each.name}" for each in self.options}
-
-        def is_given(name: str) -> bool:
-            value = parameters[name.replace("-", "_")]
-            return value is not False and value not in (None, "", ())  # The number 0 counts.
-
+        is_given = partial(_is_given, parameters)
         for option in (each for each in self.options if is_given(each.name)):
             if option.needs and not is_given(option.needs):
                 message = N_("--{option} works only with {other}")
@@ -211,6 +216,13 @@ class Command:
             if other := next(filter(is_given, option.excludes), None):
                 message = N_("use either --{option} or {other}, not both")
                 raise UsageError(message, option=option.name, other=labels[other])
+
+    def idle_options(self, typed: Container[str], parameters: Mapping[str, Any]) -> list[str]:
+        """Return the typed options that are accepted, but have no effect. Scripts may pass ``--yes`` anywhere."""
+        own = {each.name for each in (*self.options, YES)}
+        idle = [each for each in self.ignores if each.name not in own]
+        idle += (each for each in self.options if any(_is_given(parameters, name) for name in each.idle_with))
+        return [each.name for each in idle if each.name in typed]
 
     def parse_arguments(self, words: Sequence[str], language: Language, line: str) -> dict[str, Any]:
         """Parse the positional arguments, and return their values by key.
@@ -221,8 +233,7 @@ class Command:
         arguments, usage = self.arguments, self.usage(language)
         if len(words) < sum(not argument.optional for argument in arguments):
             missing = arguments[len(words)].placeholder(language)
-            message = N_("{missing} is missing. Type it like this: {usage}")
-            raise UsageError(message, missing=missing, usage=f"{line} {usage}".lstrip())
+            raise UsageError(_MISSING, missing=missing, usage=f"{line} {usage}".lstrip())
         values: dict[str, Any] = dict.fromkeys(argument.key for argument in arguments)
         rest = list(words)
         for position, argument in enumerate(arguments, 1):
@@ -249,6 +260,11 @@ class Command:
                 self.too_many_arguments or message, wanted=usage, given=quote_input(rest[0]), admin=admin
             )
         return values
+
+
+def _is_given(parameters: Mapping[str, Any], name: str) -> bool:
+    value = parameters[name.replace("-", "_")]
+    return value is not False and value not in (None, "", ())  # The number 0 counts.
 
 
 _DECLARED: Final[dict[str, Command]] = {}
@@ -318,6 +334,7 @@ class CommandParser(ProgramOptions):
         """The command-line words that follow the command's name, including options."""
         self.arguments: Sequence[str] = ()
         """The words that follow the command's name, without the options."""
+        self._typed_options: Container[str] = ()
 
     def read(self, words: Sequence[str]) -> None:
         """Parse the command line. Global options may come before or after the command's name."""
@@ -333,6 +350,7 @@ class CommandParser(ProgramOptions):
         if command.takes_text:
             self.words = self._with_options_first(command, table)
         after, self.arguments = self.split(self.words, table, anywhere=not command.takes_text)
+        self._typed_options = after.keys()
         if command.children:
             self._read_subcommand(command, {**before, **after})
             return
@@ -410,8 +428,11 @@ class CommandParser(ProgramOptions):
             are printed with ``host.show``.
         """
         assert self.command is not None, "the command line has been parsed"
+        chosen = self.subcommand or self.command
         try:
-            (self.subcommand or self.command).check_combination(self.parameters, self.language)
+            chosen.check_combination(self.parameters, self.language)
+            for option in chosen.idle_options(self._typed_options, self.parameters):
+                host.show.notice(N_("--{option} has no effect in this command."), option=option)
             return await self.command.run(host, **self.parameters) or EXIT_OK
         except (UsageError, EndpointError) as error:
             host.show.console.print_error(f"{self.command_name}: {self._error_message(error)}")

@@ -30,7 +30,11 @@ from bulletin.runtime.option_types import FLAG, Option
         attrs.evolve(
             BEFORE, doc=N_("list the last threads that begin before this number"), excludes=("seq",)
         ),
-        attrs.evolve(limit_option(PAGE_POSTS_DEFAULT), doc=N_("the maximum number of threads in the list")),
+        attrs.evolve(
+            limit_option(PAGE_POSTS_DEFAULT),
+            doc=N_("the maximum number of threads in the list"),
+            idle_with=("seq",),
+        ),
         Option(
             "follow",
             FLAG,

@@ -27,7 +27,9 @@ if TYPE_CHECKING:
     ),
     CHANNEL,
     options=(
-        Option("name", TEXT, N_("the name that the webhook posts as"), "webhook"),
+        Option(
+            "name", TEXT, N_("the name that the webhook posts as"), "webhook", idle_with=("list", "revoke")
+        ),
         Option("list", FLAG, N_("show the webhooks of the channel"), excludes=("revoke",)),
         Option("revoke", TEXT, N_("revoke the webhook with this id (see --list)")),
         YES,
@@ -36,11 +38,11 @@ if TYPE_CHECKING:
 )
 async def webhook(client: CommandRunner, channel: str, *, revoke: str | None, **options: Any) -> None:
     """Create a webhook, or list or revoke webhooks if an option says so."""
-    if revoke:
+    if options["list"]:
+        await _list(client, channel)
+    elif revoke is not None:  # An empty id must not create a webhook.
         await client.board.revoke_webhook(channel, revoke.strip().lower())
         client.show.result([client.show.translate(N_("The webhook was revoked."))], id=revoke)
-    elif options["list"]:
-        await _list(client, channel)
     else:
         await _create(client, channel, options["name"], confirmed=options["yes"])
 

@@ -62,6 +62,7 @@ class Option:
     :param port: the port for endpoints that lack one. If not given, the port of ``default`` is used.
     :param needs: an option of the same command, or the key of an argument, without which this one is refused.
     :param excludes: such names, with any of which it is refused. Only commands check these two, not roles.
+    :param idle_with: such names, with any of which it is accepted, but has no effect. A notice says so.
     :param yields: whether an abbreviation that it shares with another option means that other, older one.
     """
 
@@ -72,6 +73,7 @@ class Option:
     port: int | None = None
     needs: str = ""
     excludes: tuple[str, ...] = ()
+    idle_with: tuple[str, ...] = ()
     yields: bool = False
 
     @property

@@ -1,5 +1,6 @@
 """The grammar of subcommands and options, and the unusual command lines of 2.0.0 that it must keep accepting."""
 
+import re
 import shlex
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -8,6 +9,7 @@ from bulletin.cli import admin, program
 from bulletin.cli.chat.line_parser import parse_line
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import CommandLineError, UsageError
+from tests.support.command_test_case import CoreCommandTestCase
 
 ACCEPTED = (
     # Options that only another subcommand uses
@@ -26,6 +28,7 @@ ACCEPTED = (
     ("channel geral topic a 'b c'", "topic", {"TEXT": ("a", "b c")}),
     ("users ana name ' - '", "name", {"value": None}),
     ("users '' reset --latest-space", "--latest-space", {}),
+    ("users ''", "show", {"name": ""}),
     ("bot ''", "list", {}),
     ("bot add 'a b'", "add", {"name": "a b"}),
     ("reports ''", "list", {}),
@@ -43,6 +46,8 @@ channel geral ''
 channel geral public --keep-guest ana
 channel geral topic a --delete-recent
 users ana ''
+users '' remove
+users '' mute 1h
 users ana reset now
 users ana guest --keep-webhooks
 users ana erase --dry-run
@@ -103,10 +108,30 @@ class GrammarTests(SynchronousTestCase):
                     *(each.key for each in command.arguments),
                     *(each.name for each in command.options),
                 }
-                named = {name for each in command.options for name in (each.needs, *each.excludes)}
+                named = {
+                    name for each in command.options for name in (each.needs, *each.excludes, *each.idle_with)
+                }
                 self.assertEqual(named - known, set(), command.name)
 
     def test_chat_chooses_the_same_subcommands(self):
         values = parse_line("/reports mute 1  2h", Language()).values
         self.assertEqual((values["subcommand"].name, values["id_"], values["seconds"]), ("mute", 1, 7200))
         self.assertRaises(UserError, parse_line, "/reports mute 1", Language())
+
+
+class IdleOptionTests(CoreCommandTestCase):
+    def test_typed_option_without_effect_is_named(self):
+        self.log_in()
+        self.board.account("bia")
+        self.environment["BULLETIN_KEEP_WEBHOOKS"] = "yes"
+        self.run_command("create", "geral")
+        self.run_command("publish", "geral", "oi")
+        for line, expected in (
+            ("channel geral topic a --only role=x --yes", ["--only"]),
+            ("channel geral member bia --keep-webhooks", []),
+            ("webhook geral --list --name ci", ["--name"]),
+            ("thread geral 1 --limit 5", ["--limit"]),
+            ("thread geral --limit 5", []),
+        ):
+            self.run_command(*line.split())
+            self.assertEqual(re.findall(r"--[\w-]+", " ".join(self.screen.stderr_lines)), expected, line)

@@ -38,6 +38,10 @@ class WebhookTests(CommandTestCase):
         self.run_command("webhook", "geral", "--revoke", second["id"], status=1)
         self.run_command("webhook", "geral", "--list", "--revoke", second["id"], status=2)
 
+    def test_empty_id_to_revoke_creates_no_webhook(self):
+        self.assertEqual(self.run_command("webhook", "geral", "--revoke", "", status=1), [])
+        self.assertEqual(self.run_command("webhook", "geral", "--list"), [])
+
     def test_webhook_may_take_a_users_name_only_with_confirmation_and_if_that_user_has_no_password(self):
         self.board.do("login", user="bia")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "bia", status=1), [])

@@ -76,13 +76,15 @@ async def setup(admin: Admin) -> None:
             integer(1, LINK_DAYS_MAX),
             N_("for how many days the link works"),
             str(DEFAULT_DAYS[LinkKind.INVITE]),
+            idle_with=("list", "revoke"),
         ),
-        Option("teacher", FLAG, N_("invite one person, who becomes a teacher")),
+        Option("teacher", FLAG, N_("invite one person, who becomes a teacher"), idle_with=("list", "revoke")),
         Option(
             "guest",
             FLAG,
             N_("invite guests, who read only the channels that they are added to"),
             excludes=("teacher",),
+            idle_with=("list", "revoke"),
         ),
         Option(
             "channel",
