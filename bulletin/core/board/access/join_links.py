@@ -107,10 +107,13 @@ def pass_on_links(
 
     :param of_others: whether that also holds for everybody else whom the changes take off the staff.
     """
-    is_handover = of_others and actor.revision >= Gate.JOIN_LINKS_HANDED_OVER
+    leaving = {user for user, role in changes.items() if role not in (OWNER, MODERATOR)}
     for link in join_links(settings, space):
-        leaves = changes.get(link.creator, OWNER) not in (OWNER, MODERATOR)
-        if not (leaves and (is_handover or link.creator == actor.user)):
+        # An ended guest's link no longer works, and an heir would revive it.
+        may_pass = link.creator == actor.user or (
+            of_others and not settings.guests.has_ended(link.creator, actor.time)
+        )
+        if not (may_pass and link.creator in leaving):
             continue
         heir = heir_of(settings, link, {**settings.roles.roles_in(space), **changes}, actor.revision)
         if heir not in ("", link.creator):

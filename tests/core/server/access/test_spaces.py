@@ -405,6 +405,17 @@ class LinkTests(SpaceTestCase):
         self.roles(self.ana, owners=["caio"], remove=["dora"])
         self.refused("link_invalido", "check_link", key=KEY)
 
+    def test_a_handover_does_not_revive_the_link_of_an_ended_guest(self):
+        self.link(self.caio)
+        self.change(self.ana, "politica", "convite")
+        self.change(self.ana, "visitante", True, which="caio")
+        self.change(self.ana, "visitante_ate", self.cluster.now.wall + 1, which="caio")
+        self.change(self.ana, "politica", "contas")
+        self.cluster.run(2)
+        self.refused("link_invalido", "check_link", key=KEY)
+        self.roles(self.bia, remove=["caio"], keep_links=True)
+        self.refused("link_invalido", "check_link", key=KEY)
+
     def test_a_link_passes_only_from_and_to_people_who_may_invite(self):
         self.change(self.ana, "politica", "convite")
         self.link(self.bia)
