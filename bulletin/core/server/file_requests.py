@@ -121,10 +121,10 @@ async def download(board_id: Callable[[], str], context: RequestContext, operati
     listing = await Read(operation)
     assert isinstance(listing, FileRead)
     listing = attrs.evolve(listing, board=board_id())
-    if waiting := context.board.settings.waiting.attachment(request.user, operation.file):
-        listing = attrs.evolve(
-            listing, name=waiting[1], type=waiting[2]
-        )  # Only sending stores them with the file.
+    # A file gets its name and type when its post is sent. Until then, only the scheduled post has them.
+    if entry := context.board.settings.waiting.attachment(request.user, operation.file):
+        _, name, type_, *_ = entry
+        listing = attrs.evolve(listing, name=name, type=type_)
     if not listing.pieces:
         return listing
     hashes = [hash_ for piece in listing.pieces if (hash_ := referenced_hash(str(piece))) is not None]

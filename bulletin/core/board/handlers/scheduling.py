@@ -212,10 +212,8 @@ def _resumed(post: WaitingPost, actor: Actor, due: float) -> WaitingPost:
 def _edited_text(old: WaitingPost, actor: Actor, text: str) -> str:
     """Return the text that an edit leaves. A post's reminder keeps the line with its link, as its last."""
     link = old.text.rpartition("\n")[2]
-    if (
-        not (text and old.about and _ENDS_WITH_LINK.search(link))
-        or actor.revision < Gate.REMINDERS_KEEP_LINKS
-    ):
+    has_link = old.about and _ENDS_WITH_LINK.search(link)  # Before the gate, an edit may have removed it.
+    if not (text and has_link and actor.revision >= Gate.REMINDERS_KEEP_LINKS):
         return text or old.text
     return "\n".join([*(line for line in text.split("\n") if line != link), link])
 
