@@ -26,7 +26,7 @@ _COMPLETE_TIME: Final = re.compile(r".*:[0-9]{2}(?:[Zz]|[+-][0-9:]+)")
 _MORE_TIME: Final = re.compile(
     r"(?:[0-9]+\s?(?:[smhd]|min|minut[eo]s?|hours?|horas?)|[0-9]{1,2}:[0-9]{2}|[0-9]{4}-[0-9-]+|[+-][0-9:]{2,5}"
     r"|[ap]\.\s?m|(?-i:[ap]m|[AP]M|UTC|GMT|BRT|BST|[CEW]ES?T|[ECMP][SD]?T)"
-    r"|(?:in the|at|d[ae]|de la|por la) (?:morning|afternoon|evening|night|manhã|mañana|tarde|noite|noche))\b",
+    r"|(?:in\sthe|at|d[ae]|(?:de|por)\sla)\s(?:morning|afternoon|evening|night|manhã|mañana|tarde|noite|noche))\b",
     re.IGNORECASE,
 )
 """Words that may go on with any time, in the chat's languages."""
@@ -55,7 +55,8 @@ def split_time(host: CommandContext, at: str, text: str) -> tuple[str, str]:
             "{words} could be part of the time, so nothing was scheduled. Type the whole time in this form: "
             "{example}"
         )
-        raise UsageError(message, words=quote_input(more[0]), example=understood.isoformat("T", "minutes"))
+        example = understood.isoformat(timespec="minutes")
+        raise UsageError(message, words=quote_input(more[0]), example=example)
     return at, text
 
 
