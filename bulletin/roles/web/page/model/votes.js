@@ -1,8 +1,14 @@
 // @ts-check
-// Applies changed votes to a post's poll.
+// Applies changed votes to a post's poll, and says who may close it.
 
 /** @type {(poll: Replies.Poll, user: string) => number[]} */
 export const choicesOf = ({ votos }, user) => (Object.hasOwn(votos, user) ? votos[user] : []);
+
+/**
+ * Returns whether a user may close or reopen a poll. Its author can't reopen what the staff have closed.
+ * @type {(poll: Replies.Poll | undefined, user: {isAuthor: boolean, isStaff: boolean}) => boolean}
+ */
+export const mayCloseOrReopen = (poll, { isAuthor, isStaff }) => isStaff || (isAuthor && !poll?.travada);
 
 /**
  * Returns a post with an event's votes. A post that the event doesn't concern is returned as it is.

@@ -12,6 +12,7 @@ import { hasClasses, isAmongColleagues, isTeam } from '../../model/names/teacher
 import { targetOf, withChanges } from '../../model/pending.js';
 import { rootOf } from '../../model/places.js';
 import { isReminder, place, writtenAt } from '../../model/posts.js';
+import { mayCloseOrReopen } from '../../model/votes.js';
 import { destinationOf, savedAfter, savedKey } from '../../state/later.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
@@ -157,7 +158,7 @@ export class PostActions {
   /** @param {Post} post Returns the function that closes or reopens its poll, if the user may. */
   pollSwitch(post) {
     const { board, sender, topic } = this;
-    if (!(topic.moderates || board.isOwn(post))) return undefined;
+    if (!mayCloseOrReopen(post.enquete, { isAuthor: board.isOwn(post), isStaff: topic.moderates })) return undefined;
     return () => sender.change('close_poll', post, { reopen: Boolean(post.enquete?.encerrada) });
   }
 
