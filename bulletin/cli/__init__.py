@@ -22,7 +22,7 @@
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
     api                               sends any operation, for scripts
     spaces/, signs_of_use             ``space`` and ``trash``; the doubtful rows of a bulk preview
-    last_teacher                      warns before a class loses its last teacher
+    last_teacher, unsent_posts        warn before a class loses its last teacher; before scheduled posts would fail
     lists/, archive                   read files of people; read a folder or a ZIP within limits
     output, progress                  print results, and show progress
     pasted_tables                     aligns the cells of a pasted table for a terminal

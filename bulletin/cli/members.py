@@ -12,6 +12,7 @@ from bulletin.cli.lists.options import as_argument
 from bulletin.cli.lists.preview import notify_of_columns, notify_of_encodings
 from bulletin.cli.output import CommandContext, Printer, name_list, shown_name
 from bulletin.cli.parser import Argument, command
+from bulletin.cli.unsent_posts import warn_before_removal
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
@@ -235,7 +236,7 @@ async def set_roles(
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
     board = host.board
     if len(words) == 1 and not SEPARATOR.search(words[0]) and not (await board.about()).sso:
-        await _warn_of_last_teacher(host, channel, role, words)
+        await _warn_of_role_change(host, channel, role, words)
         try:
             return await _set_role(host, SetSetting(board.user, ROLE, channel, words[0], role, keep_webhooks))
         except Refused as refused:
@@ -245,7 +246,7 @@ async def set_roles(
     if not listed.people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     users = await users_to_change(host, channel, role, words, listed)
-    await _warn_of_last_teacher(host, channel, role, users)
+    await _warn_of_role_change(host, channel, role, users)
     # `users_to_change` can't see a private channel's roles from outside, so the board must also keep them.
     only_higher, left_out = _demotes_nobody(role, words, listed.people), []
     if only_higher and role == MEMBER and users and await _enrol_in_batches(board, channel, users):
@@ -364,9 +365,10 @@ async def _removed_earlier(board: Board, channel: str) -> set[str]:
     return set((await board.space_members(channel)).removed) if await board.spaces([channel]) else set()
 
 
-async def _warn_of_last_teacher(
-    host: CommandContext, channel: str, role: Value, typed: Sequence[str]
-) -> None:
+async def _warn_of_role_change(host: CommandContext, channel: str, role: Value, typed: Sequence[str]) -> None:
+    """Warn of the user's scheduled posts if they leave, and of a class that loses its last teacher."""
+    if role is None:
+        await warn_before_removal(host, channel, typed)
     if role not in (None, MEMBER):
         return
     try:
@@ -432,7 +434,9 @@ async def open_group(host: CommandContext, words: Sequence[str]) -> str:
 async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) -> None:
     """Print the channel of a group conversation, or leave it. Without names, list the user's groups."""
     if leave:
-        await _leave_group(host, await _find_group(host, words))
+        await leave_group(host, channel := await _find_group(host, words))
+        host.show.say(N_("You have left the group conversation, and can no longer read it."))
+        host.show.record(channel=channel)
     elif words:
         channel = await open_group(host, words)
         host.show.result([channel], channel=channel)
@@ -450,10 +454,9 @@ def channel_label(channel: str, groups: Mapping[str, Sequence[str]]) -> str:
     return shown_name(channel) + (f" ({name_list(members, len(members))})" if members else "")
 
 
-async def _leave_group(host: CommandContext, channel: str) -> None:
+async def leave_group(host: CommandContext, channel: str) -> None:
+    await warn_before_removal(host, channel, [host.board.user])
     await host.board.leave(channel)
-    host.show.say(N_("You have left the group conversation, and can no longer read it."))
-    host.show.record(channel=channel)
 
 
 async def _find_group(host: CommandContext, words: Sequence[str]) -> str:

@@ -9,6 +9,7 @@ from bulletin.cli.consequences import ASKING_SUBCOMMANDS, Question, question_for
 from bulletin.cli.lists.groups import TableChoice
 from bulletin.cli.members import reporting_demoted_bots, resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
+from bulletin.cli.unsent_posts import warn_before_closing
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
@@ -96,6 +97,8 @@ async def apply_subcommand(
         await board.set_channel_kind(channel, cast("ChannelKind", change))
         return
     setting, value = setting_for(change, values)
+    if setting == ARCHIVED and value:
+        await warn_before_closing(host, channel)
     if setting == ROLE:
         async with reporting_demoted_bots(host, channel, value):
             await set_roles(host, channel, value, users, choice, keep_webhooks=keep_webhooks)

@@ -128,7 +128,7 @@ async def leave_group(session: Session) -> None:
     if channel not in await session.board.groups():
         raise UserError(N_("{channel} is not a group conversation."), channel=channel)
     await session.outbox.flush(session.client.link.settings.timeout)  # a last message needs the membership
-    await session.board.leave(channel)
+    await members.leave_group(session, channel)
     await leave(session, channel)
     session.board.names.channels.pop(channel, None)
     await session.people.load_settings()

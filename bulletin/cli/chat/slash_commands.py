@@ -47,6 +47,7 @@ from bulletin.cli.moderation import describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
 from bulletin.cli.unread import mark_read, mark_unread
+from bulletin.cli.unsent_posts import warn_before_closing
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.outgoing_files import PostOptions
 from bulletin.client.suggestions import KnownNames
@@ -304,6 +305,7 @@ def _confirmed_channel(session: Session, typed: str) -> str:
 @command("lixeira", "trash", _CHANNEL_CHANGES["trash"].summary, CHANNEL)
 async def trash_channel(session: Session, channel: str) -> None:
     channel = _confirmed_channel(session, channel)
+    await warn_before_closing(session, channel)
     await session.board.trash_channel(channel)
     session.show.notice(N_("{channel} is in the trash."), channel=channel)
     await leave(session, channel)

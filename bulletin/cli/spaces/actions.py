@@ -22,6 +22,7 @@ from bulletin.cli.output import format_time, name_list, shown_name, warn_of_earl
 from bulletin.cli.spaces.defaults import default_channels
 from bulletin.cli.spaces.sync import Sync
 from bulletin.cli.spaces.sync_plan import Removal
+from bulletin.cli.unsent_posts import warn_before_removal
 from bulletin.client.space_names import fetch_space_names
 from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, ROLE
 from bulletin.core.errors import N_
@@ -127,6 +128,8 @@ async def set_roles(
     board, show, words = client.board, client.show, _with_stdin(client, words)
     listed = await _people(client, words, removes=role is None, **choice)
     users = await users_to_change(client, space, role, words, listed)
+    if role is None:
+        await warn_before_removal(client, space, users)
     if role in (None, MEMBER):
         await warn_before_leaving_staff(show, board, space, users)
     webhooks = [] if keep_webhooks else await lost_webhooks(board, space, users, role)

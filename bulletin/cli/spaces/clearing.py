@@ -13,6 +13,7 @@ from bulletin.cli.progress import with_progress
 from bulletin.cli.spaces.preview import show_spaces
 from bulletin.cli.spaces.selection import is_pattern, select_spaces
 from bulletin.cli.spaces.trash import offer_trash, say_how_to_restore, warn_of_trashed_channels
+from bulletin.cli.unsent_posts import warn_before_closing
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import KEEP_POSTS, REMOVED
 from bulletin.core.errors import N_, Code, Reason, Refusal
@@ -34,7 +35,9 @@ async def archive(
     client: CommandRunner, spaces: Sequence[str], *, archived: bool, yes: bool, dry_run: bool
 ) -> None:
     chosen = await select_spaces(client, spaces, archived=not archived, restores=not archived)
-    if not archived:
+    if archived:
+        await warn_before_closing(client, *(each.name for each in chosen))
+    else:
         warn_of_no_teacher(client.show, [each.name for each in chosen if each.lacks_teacher])
     if dry_run or any(is_pattern(client, each) for each in spaces):
         _preview(client, chosen, marks_active=False, warns=archived)
@@ -83,6 +86,7 @@ async def trash(client: CommandRunner, spaces: Sequence[str], *, yes: bool, dry_
     chosen = await select_spaces(client, spaces, archived=True, skips_unknown=True, exact=yes)
     _preview(client, chosen)
     client.show.say(N_("Nobody can read a space in the trash. After 30 days, it is deleted permanently."))
+    await warn_before_closing(client, *(each.name for each in chosen))
     if not await client.approve_plan(yes=yes, dry_run=dry_run):
         return
     for space in _each(client, chosen):

@@ -23,6 +23,7 @@ from bulletin.cli.progress import with_progress
 from bulletin.cli.signs_of_use import format_date
 from bulletin.cli.spaces.preview import label_of, show_spaces
 from bulletin.cli.spaces.selection import select_trashed
+from bulletin.cli.unsent_posts import warn_before_closing
 from bulletin.client.connection import Refused
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code
@@ -71,6 +72,7 @@ async def trash_channel(client: CommandRunner, channel: str, *, yes: bool) -> No
     exact_names = {channel, f"{place.space}/{place.title}"} if place else {channel}
     if yes and exact_names.isdisjoint((typed, normalize_name(typed))):
         raise UserError(N_("Nothing was changed, because --yes needs the exact name: {name}"), name=channel)
+    await warn_before_closing(client, channel)
     if not yes:
         await client.confirm(N_("Move {channel} to the trash? [y/N]"), channel=channel)
     await client.board.trash_channel(channel)

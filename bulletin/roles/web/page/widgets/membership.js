@@ -6,6 +6,7 @@ import { sentenceTable } from '../basics/sentence-table.js';
 import { say as sayCommon } from '../basics/sentences.js';
 import { question } from './question.js';
 import { toast } from './toast.js';
+import { unsentAfterLeaving } from './waiting-posts.js';
 
 /** @typedef {import('../state/store.js').Store} Store */
 
@@ -58,6 +59,7 @@ export async function leave(board, channel) {
   question({
     title: sayCommon('leaveQuestion', { name }),
     help: isLastOwner ? `${sayCommon('lastOwnerHelp')}\n\n${say('withoutOwner')}` : say('losesRole'),
+    details: unsentAfterLeaving(board, channel),
     button: say('leaveChannel'),
     isDestructive: true,
     focusesCancel: true,
