@@ -24,6 +24,10 @@ async def warn_about_mentions(board: Board, show: Printer, channel: str, text: s
         if report.unknown:
             names = ", ".join(f"@{name}" for name in report.unknown)
             show.notice(N_("Nobody was notified by {names}: there is no such user."), names=names)
+        if report.empty_handles:
+            message = N_("Nobody was notified by {names}: none of its people can read {channel}.")
+            names = ", ".join(f"@{name}" for name in report.empty_handles)
+            show.notice(message, channel=board.spelled(channel), names=names)
         if report.unreachable:
             message = N_("Not notified, because they cannot read {channel}: {names}")
             show.notice(message, channel=board.spelled(channel), names=", ".join(report.unreachable))

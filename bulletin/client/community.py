@@ -4,6 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import Any, Final
 
+from bulletin.client.arguments import wrong_type
 from bulletin.client.connection import BoardConnection
 from bulletin.client.links import NewLink, link_url, new_link_key
 from bulletin.client.paging import fetch_pages
@@ -29,6 +30,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.operations import channel_replies, channels, people as requests, people_replies as replies
 from bulletin.core.operations.english import english_settings, wire_value
+from bulletin.core.operations.handles import SetHandle
 from bulletin.core.operations.replies import LoggedIn, PublishedPage, Reply
 from bulletin.core.operations.settings import ShowSettings
 from bulletin.core.operations.table import Query, ReadLevel, Write
@@ -281,6 +283,15 @@ class CommunityOperations(ABC):
     async def check_mentions(self, channel: str, text: str) -> channel_replies.MentionReport:
         """Return whom the mentions in a text would reach in a channel, and whom not."""
         return await self.ask(channels.CheckMentions(_LEVEL, self.user, channel, text))
+
+    async def set_handle(self, name: str, people: Iterable[str]) -> None:
+        """Replace the people whom a handle, such as ``oncall``, reaches. An administrator's call also creates it.
+
+        :param people: up to 100 user names.
+        """
+        if isinstance(people, str):
+            raise wrong_type("the people as a list, such as ['ana']", people)
+        await self.ask(SetHandle(self.user, name.removeprefix("@"), tuple(people)))
 
     async def set_notifications(self, channel: str, level: str | None) -> None:
         """Set what notifies in a channel: ``all``, ``mentions``, ``none``, or None for the default."""

@@ -13,6 +13,9 @@ import attrs
 from bulletin.core.languages import ENGLISH, PORTUGUESE
 from bulletin.core.limits import (
     BOTS_PER_OWNER_MAX,
+    HANDLE_CHARACTERS_MAX,
+    HANDLE_PEOPLE_MAX,
+    HANDLES_MAX,
     ITEMS_MAX,
     MIB,
     NESTING_MAX,
@@ -387,6 +390,30 @@ class Reason(Enum):
     TOO_MANY_PINS = (
         "fixados",
         N_("This channel already has the maximum number of pinned posts. Unpin one first."),
+    )
+    NOT_A_HANDLE = (
+        "nome_coletiva",
+        N_(
+            "A handle’s name is one lowercase word of up to {handle_characters_max} characters, such as oncall. It can’t be a word for everybody."
+        ),
+    )
+    HANDLE_HAS_NAMESAKE = (
+        "coletiva_homonima",
+        N_(
+            "Somebody’s name begins with this word, so mentioning them would also call the handle. Choose another word."
+        ),
+    )
+    NO_SUCH_HANDLE = (
+        "coletiva_inexistente",
+        N_("There is no handle with this name. Check its spelling, or ask an administrator to create it."),
+    )
+    TOO_MANY_HANDLES = (
+        "coletivas_demais",
+        N_("The board already has {handles_max} handles. Delete one first."),
+    )
+    HANDLE_TOO_LARGE = (
+        "coletiva_grande",
+        N_("A handle can have up to {handle_people_max} people. Use @all in a channel to reach more."),
     )
     TOO_MANY_USERS = (
         "usuarios_demais",
@@ -927,6 +954,9 @@ _LIMITS: Final = {
     "channels_max": SPACE_CHANNELS_MAX,
     "links_max": SPACE_LINKS_MAX,
     "bots_max": BOTS_PER_OWNER_MAX,
+    "handles_max": HANDLES_MAX,
+    "handle_people_max": HANDLE_PEOPLE_MAX,
+    "handle_characters_max": HANDLE_CHARACTERS_MAX,
 }
 """The limits that messages state."""
 

@@ -47,6 +47,11 @@ MESSAGE_BYTES_MAX: Final = 64 * KIB
 MENTIONS_MAX: Final = 500
 """Maximum number of ``@`` signs that are examined in a text, and of users whom a post mentions."""
 
+HANDLES_MAX: Final = 200
+HANDLE_PEOPLE_MAX: Final = 100
+HANDLE_CHARACTERS_MAX: Final = 32
+"""A board's handles, such as ``@oncall``, the people in each, and the length of its name."""
+
 PIECE_BYTES: Final = 96 * KIB
 """Size of one piece of an upload: small enough to replicate between two heartbeats on a slow network."""
 

@@ -391,6 +391,17 @@ def joining_channels(board):
 
 
 @scene
+def handles(board):
+    board.do("root", "set_handle", name="plantao", members=["ana", "bia"])
+    board.do("bia", "handle", name="plantao")
+    board.do("caio", "publish", channel="geral", message="@plantao socorro")
+    board.do("root", "set_handle", name="plantao", members=["bia", "caio"])
+    board.do("root", "set_handle", name="design", members=["ana"])
+    board.check()
+    board.do("root", "set_handle", name="design", remove=True)
+
+
+@scene
 def trash(board):
     board.do("ana", "trash", channel="forum")
     board.do("ana", "list_trash")

@@ -108,6 +108,29 @@ class JoiningTests(RestoreCase):
         self.assertEqual(self.members(self.restore()), ["ana", "bia"])
 
 
+class HandleTests(RestoreCase):
+    """Ana and Bia are on call."""
+
+    def setUp(self):
+        super().setUp()
+        self.do("root", "set_handle", name="oncall", members=["ana", "bia"])
+        self.back_up()
+
+    def test_todays_people_stay_on_call(self):
+        self.do("root", "set_handle", name="oncall", members=["caio"])
+        self.assertEqual(self.restore().settings.handles.people_in("oncall"), ["caio"])
+
+    def test_removed_person_returns_only_if_brought_back(self):
+        self.set("root", "banido", which="bia")
+        self.assertEqual(self.restore().settings.handles.people_in("oncall"), ["ana"])
+        self.assertEqual(self.bring_back("bia").settings.handles.people_in("oncall"), ["ana", "bia"])
+
+    def test_deleted_handle_stays_deleted_and_keeps_nobody(self):
+        self.do("root", "set_handle", name="oncall", remove=True)
+        handles = self.bring_back("bia").settings.handles
+        self.assertEqual((handles.exists("oncall"), handles.people_in("oncall")), (False, []))
+
+
 class PeopleTests(RestoreCase):
     def test_later_posts_and_grants_are_lost_and_nothing_else_changes(self):
         self.back_up()

@@ -233,6 +233,8 @@ class AccessControlTests(BoardTestCase):
             "links": ({},),
             "teachers": ({},),
             "public_channels": ({},),
+            "set_handle": ({"name": "plantao"},),
+            "handle": ({"name": "plantao"},),
             "accept_invitation": ({"user": caio, "key": key},),
             "revoke_link": ({"link": "0" * 32},),
             "check_link": ({"key": key},),

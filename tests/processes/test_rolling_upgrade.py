@@ -42,7 +42,10 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {"6.kept_guests": "`SetSetting` needs level 27 for it"}
+LOG_ADDITIONS = {
+    **dict.fromkeys(("119", "119.people", "119.removes"), "`SetHandle` needs level 27"),
+    "6.kept_guests": "`SetSetting` needs level 27 for it",
+}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 

@@ -39,3 +39,8 @@ MENTIONS = {
     if case.people == _TABLE["people"] and case.users <= set(USERS) and not case.everyone
 }
 """The cases that involve neither display names nor ``@all``: each text with the users that it mentions."""
+
+HANDLES = _TABLE["handles"]
+HANDLE_CASES = [
+    case | {"people": _TABLE["people"] | case.get("people", {})} for case in _TABLE["handle_cases"]
+]

@@ -24,6 +24,7 @@ from bulletin.core.board.subjects.channels import Channels
 from bulletin.core.board.subjects.files import Files
 from bulletin.core.board.subjects.groups import Groups
 from bulletin.core.board.subjects.guests import Guests
+from bulletin.core.board.subjects.handles import Handles
 from bulletin.core.board.subjects.logins import Logins
 from bulletin.core.board.subjects.mail import Mail
 from bulletin.core.board.subjects.posts import Posts
@@ -61,6 +62,7 @@ class BoardSettings(SettingsStore):
         self.roles: Final = Roles(self, self.spaces, self.bots, self.trash)
         self.channels: Final = Channels(self, self.spaces, self.roles, self.guests, names.titles)
         self.groups: Final = Groups(self, self.users, self.roles)
+        self.handles: Final = Handles(self, names)
         self.posts: Final = Posts(self)
         self.anonymous: Final = AnonymousPosts(self)
         self.mail: Final = Mail(self)

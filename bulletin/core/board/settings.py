@@ -281,6 +281,16 @@ JOINING_USED: Final = declare("adesao_usada", Scope.BOARD, Key.NONE, TRUE,
     first_level=27)
 """`JOINING` has been on, so a role in a public channel may be one that no owner has approved."""
 
+HANDLE: Final = declare("mencoes_coletivas handles", Scope.BOARD, Key.OTHER, TRUE,
+    Writer.HANDLER, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.LATER,
+    first_level=27, personal=[])
+"""Has the name of each handle, such as ``oncall``. Guests don't get it."""
+
+IN_HANDLE: Final = declare("na_mencao_coletiva in_handle", Scope.USER, Key.OTHER, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, merge=Merge.LATER,
+    first_level=27, personal=[Personal(Place.SUBJECT, export=True, key_label="handle")])
+"""The handles that reach the user. A restore keeps the later list, or an alert would page last week's people."""
+
 INVITE: Final = declare("convite invite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True, merge=Merge.IF_SAME)
 """The hash of the code that a new account needs."""

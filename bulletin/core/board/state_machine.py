@@ -42,6 +42,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     email_addresses,
     erasure,
     group_conversations,
+    handles,
     imports,
     level_changes,
     logins,

@@ -26,6 +26,7 @@ The other subjects::
     read_positions                  saving many read positions at once
     consequences                    what a change of a channel's privacy or retention would do
     public_channels                 the public channels that people can browse
+    handles                         named lists of people, such as ``@oncall``
     removal                         what removing somebody ends, and leaves usable
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
     bots, webhooks, push            bots; webhooks; Web Push
@@ -49,6 +50,7 @@ from bulletin.core.operations import (  # noqa: F401
     erasure,
     feed,
     files,
+    handles,
     home,
     imports,
     later,

@@ -144,6 +144,7 @@ class MentionReport(Reply):
     :param unknown: the words after an ``@`` that are nobody's name.
     :param all_denied: whether the text has ``@all`` although its author may not use that in the channel.
     :param all_count: how many other people the text's ``@all`` reaches, including those who muted the channel.
+    :param empty_handles: the text's handles that reach nobody there. A guest gets them in ``unknown``.
     """
 
     reached: Annotated[tuple[str, ...], Field("alcancados reached", _NAMES)]
@@ -151,3 +152,4 @@ class MentionReport(Reply):
     unknown: Annotated[tuple[str, ...], Field("desconhecidos unknown", list_of(validation.message))]
     all_denied: Annotated[bool, Field("todos_negado all_denied", FLAG)]
     all_count: Annotated[int | None, Field("total_todos all_count", _COUNT, None)] = None
+    empty_handles: Annotated[tuple[str, ...], Field("coletivas_vazias empty_handles", _NAMES, ())] = ()

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 
-import { timesCalled } from '../../../bulletin/roles/web/page/model/formatting/markup.js';
+import { blocks, partsFor, timesCalled } from '../../../bulletin/roles/web/page/model/formatting/markup.js';
 import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
 
 const TABLE = JSON.parse(readFileSync(new URL('../../support/mention_cases.json', import.meta.url)));
@@ -16,6 +16,31 @@ test('the page finds the same mentions of users and of everybody as the board', 
     assert.equal(timesCalled(text, 'stranger', names, true) > 0, everyone, text);
     assert.equal(timesCalled(text, 'stranger', names, false), 0, text);
   }
+});
+
+test("the page finds the same handles as the board, and marks them as the reader's if the post mentions her", () => {
+  for (const { text, handles, users, people: extra } of TABLE.handle_cases) {
+    const people = Object.entries({ ...TABLE.people, ...extra });
+    setDisplayNames(Object.fromEntries(people.map(([user, shown]) => [user, shown || user])));
+    for (const mentions of [users, [...users, 'bia']]) {
+      const parts = blocks(text).flatMap(partsFor('bia', people.map(([user]) => user), false, mentions, TABLE.handles));
+      const found = parts.filter(({ handle }) => handle);
+      assert.deepEqual([...new Set(found.map(({ handle }) => handle))], handles, text);
+      assert.ok(found.every(({ mention = false }) => mention === mentions.includes('bia')), text);
+    }
+  }
+});
+
+test('handles are completed after people, but first once they are typed in full', async () => {
+  const { load } = await import('./page.js');
+  const { suggest } = await load('features/composer/suggestions');
+  const people = ['ona', 'onb', 'onc', 'ond', 'one', 'oncalla'];
+  setDisplayNames(Object.fromEntries(people.map((user) => [user, user])));
+  const sources =
+    { people: () => people, recent: () => [], mayMentionAll: () => true, handles: () => ['design', 'oncall'] };
+  const offered = (typed) => suggest(typed, sources).suggestions.map(({ text }) => text);
+  assert.deepEqual(offered('@').slice(3), ['@design', '@oncall', '@all']);
+  assert.deepEqual([offered('@on').at(-1), offered('@oncall')], ['@oncall', ['@oncall', '@oncalla']]);
 });
 
 test('the name of a removed user does not capture @todos', () => {

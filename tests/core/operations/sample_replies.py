@@ -26,6 +26,7 @@ from bulletin.core.operations.email import EmailShown
 from bulletin.core.operations.erasure import UserData, UserPosts
 from bulletin.core.operations.feed import Changes, Delivery
 from bulletin.core.operations.files import Attachment
+from bulletin.core.operations.handles import HandleShown
 from bulletin.core.operations.home import Home, Question, QuestionChannel
 from bulletin.core.operations.imports import ImportProgress
 from bulletin.core.operations.later_replies import Later, SavedItem, SavedPage, Scheduled, ScheduledPost
@@ -112,6 +113,7 @@ EXAMPLES = {
     PublicChannelList: PublicChannelList(
         (PublicChannel("geral", True, True, False, "Geral", "Avisos", 3),), more=True
     ),
+    HandleShown: HandleShown(("ana", "bia"), True),
     LinkList: LinkList((Link("0f" * 16, LinkKind.INVITE, "", "ana", 1.5),)),
     ReplyCounts: ReplyCounts({12: 3}),
     Changes: Changes(

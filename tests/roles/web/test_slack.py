@@ -158,6 +158,7 @@ class TextTests(SynchronousTestCase):
             ("<https://evil.example|https://bank.example>", "https://bank.example (https://evil.example)"),
             ("<!everyone> <!everyone|everyone> <!group>", "@all @all @all"),
             ("<@U1> <@U1|ana> <#C1|geral> <!here> <!subteam^S1|@ops>", "@U1 @ana #geral @here @ops"),
+            ("<!subteam^oncall> <!subteam^qa-team>", "@oncall @qa-team"),
             ("<!date^60^{time}^http://a>", "[1970-01-01 00:01:00 UTC](http://a)"),
             ("<!date^0^{ago}|just now>", "1970-01-01 00:00:00 UTC"),
             ("<!date^0^Due {date_short} at {time}|Due soon>", "Due 1970-01-01 at 00:00:00 UTC"),

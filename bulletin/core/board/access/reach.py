@@ -10,6 +10,8 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import BANNED, BOT
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.mentions import Mentions
+from bulletin.core.limits import MENTIONS_MAX
 
 
 def is_reachable(settings: BoardSettings, user: str, channel: str, time: float) -> bool:
@@ -20,6 +22,31 @@ def is_reachable(settings: BoardSettings, user: str, channel: str, time: float) 
         and not settings.guests.has_ended(user, time)
         and may_read(settings, user, auth, StreamKind.CHANNEL, channel)
     )
+
+
+def reached_by_handle(settings: BoardSettings, handle: str, channel: str, time: float) -> list[str]:
+    """Return those of a handle's people who can read a channel.
+
+    A post's author stays among them. Otherwise their absence would identify an anonymous one.
+    """
+    return [
+        user for user in settings.handles.people_in(handle) if is_reachable(settings, user, channel, time)
+    ]
+
+
+def mentioned_users(settings: BoardSettings, found: Mentions, channel: str, time: float) -> tuple[str, ...]:
+    """Return the sorted names that a post stores. If they are too many, the typed ones come first."""
+    if not found.handles:
+        return found.stored
+    users = dict.fromkeys(found.stored)
+    checked = set(users)  # A text may have 200 handles with the same people.
+    for handle in found.handles:
+        people = [user for user in settings.handles.people_in(handle) if user not in checked]
+        checked.update(people)
+        users |= dict.fromkeys(user for user in people if is_reachable(settings, user, channel, time))
+        if len(users) >= MENTIONS_MAX:
+            break
+    return tuple(sorted(list(users)[:MENTIONS_MAX]))
 
 
 def count_everyone(board: BoardState, channel: str, author: str, time: float) -> int:

@@ -3,6 +3,7 @@
 A mention is ``@`` followed by a user's name or display name in any case, outside code, links and quoted lines. It must
 not be part of a longer word, such as ``x@bia`` or ``@bia.doces``. Names may contain spaces, so the longest one wins.
 ``@all``, ``@todos``, ``@channel`` and ``@here`` mention everyone, unless that is the name of a user who was not removed.
+A handle, such as ``@oncall``, is matched apart from the names, so that nobody's name can capture it.
 
 The server that proposes a post or an edit applies the rule, and the result is stored with the post. It begins in
 ``core/formatting/mentions.py``, which knows where code and links are.
@@ -19,7 +20,7 @@ from unicodedata import category, is_normalized
 
 from bulletin.core.board.text.names import EVERYONE_NAMES, NameIndex
 from bulletin.core.board.text.validation import compose_start
-from bulletin.core.limits import MENTIONS_MAX, NAME_BYTES_MAX
+from bulletin.core.limits import HANDLE_CHARACTERS_MAX, MENTIONS_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value
 
 UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]")
@@ -56,12 +57,14 @@ class Mentions:
     """The mentions in a text.
 
     :param everyone: whether the text has ``@all`` or a synonym. Its author may lack the permission for that.
-    :param unknown: the words after an ``@`` that are nobody's name.
+    :param unknown: the words after an ``@`` that are nobody's name, and no handle.
+    :param handles: the handles, in the order of the text. Their people are not among ``users``.
     """
 
     users: frozenset[str] = frozenset()
     everyone: bool = False
     unknown: tuple[str, ...] = ()
+    handles: tuple[str, ...] = ()
 
     @property
     def stored(self) -> tuple[str, ...]:
@@ -87,6 +90,24 @@ def find_in_prose(prose: str, names: NameIndex) -> Mentions:
 def find_legacy_mentions(text: str, names: NameIndex) -> Mentions:
     """Return whom a text mentioned before revision 3. The result must never change, since old posts depend on it."""
     return _find(_LEGACY_CODE_OR_LINK.sub("\n", text), names, is_legacy=True)
+
+
+def is_handle_name(name: str) -> bool:
+    """Return whether a name is one lowercase word that doesn't mention everyone."""
+    is_word = "@" not in name and _first_word(name) == name != ""
+    return is_word and name == name.lower() and is_normalized("NFC", name) and name not in EVERYONE_NAMES
+
+
+def has_namesake(handle: str, names: NameIndex) -> bool:
+    """Return whether somebody's name or display name begins with a handle, so that their mentions would call it."""
+    return any(_is_name_end(name, len(handle)) for name in names.mentionable_with_prefix(handle))
+
+
+def _handle_at(text: str, names: NameIndex) -> str:
+    """Return the handle with which a text begins, or an empty string."""
+    ends = range(min(len(text), HANDLE_CHARACTERS_MAX), 0, -1) if names.handles else ()
+    found = (end for end in ends if text[:end].lower() in names.handles and _is_name_end(text, end))
+    return text[: next(found, 0)].lower()
 
 
 def _masked(match: re.Match[str]) -> str:
@@ -133,6 +154,7 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
 
     users: set[str] = set()
     unknown: dict[str, None] = {}
+    handles: dict[str, None] = {}
     everyone, consumed = False, 0
     for at_sign in islice(at_signs.finditer(prose), MENTIONS_MAX):
         start = at_sign.end()
@@ -141,6 +163,8 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
         typed = prose[start : start + NAME_BYTES_MAX + _LOOKAHEAD]
         # Some programs write accents as separate characters.
         rest = typed if is_legacy else compose_start(typed)
+        handle = "" if is_legacy else _handle_at(rest, names)
+        handles[handle] = None
         ends = name_ends(rest)
         if rest != typed and not ends:  # an old name may be stored like that
             ends = [end for end in name_ends(typed) if not is_normalized("NFC", typed[:end])]
@@ -152,6 +176,6 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
                 everyone, consumed = everyone or not called, start + end
                 break
         else:
-            if _WORD.match(rest):
+            if _WORD.match(rest) and not handle:
                 unknown[_first_word(rest[: NAME_BYTES_MAX + 1])] = None
-    return Mentions(frozenset(users), everyone, tuple(unknown))
+    return Mentions(frozenset(users), everyone, tuple(unknown), tuple(filter(None, handles)))

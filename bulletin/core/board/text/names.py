@@ -49,6 +49,8 @@ class NameIndex:
         self.removed: Final[set[str]] = set()
         """The users who were removed from the board."""
         self.bots: Final[set[str]] = set()
+        self.handles: Final[set[str]] = set()
+        """The names of the handles, which are lowercase."""
         self.claimed: Final = ClaimedNames(self.removed)
         self.erased: Final[set[str]] = set()
         """No method finds these users. They stay in `users`, so that nobody can imitate their names."""
@@ -104,6 +106,13 @@ class NameIndex:
             if ((beginning := text[:length].lower()) in names and self._unerased(names.get(beginning, ())))
             or beginning in EVERYONE_NAMES
         ]
+
+    def mentionable_with_prefix(self, prefix: str) -> list[str]:
+        """Return the lowercase names and display names that begin with a text.
+
+        Only the thread that changes the index may call this.
+        """
+        return [name for name in self._by_lowercase if name.startswith(prefix) and self.called(name)]
 
     def called(self, name: str) -> tuple[str, ...]:
         """Return the users who have this name or display name, ignoring case.

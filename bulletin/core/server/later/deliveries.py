@@ -8,6 +8,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.reach import mentioned_users
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import NO_FINDINGS, Findings
@@ -49,7 +50,8 @@ async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPo
     if "@" not in post.text:
         return found
     mentions = find_mentions(post.text, board.names, REVISION_OF_LEVEL[board.level])
-    return attrs.evolve(found, mentions=mentions.stored, mentions_all=mentions.everyone)
+    users = mentioned_users(board.settings, mentions, post.stream, post.due)
+    return attrs.evolve(found, mentions=users, mentions_all=mentions.everyone)
 
 
 def _follows_gap(settings: BoardSettings, time: float) -> bool:

@@ -22,5 +22,6 @@ The resolvers, by subject::
     webhook_queries, removal_queries     webhooks; the effects of removing somebody
     consequence_queries                  the effects of changing a channel's privacy or retention
     public_channel_queries               the public channels that people can browse
+    handle_queries                       the people of a handle, such as ``@oncall``
     sso_queries                          single sign-on
 """

@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.core.board.access.guests import Sight
 from bulletin.core.board.access.permissions import may_mention_all
-from bulletin.core.board.access.reach import count_everyone, is_reachable
+from bulletin.core.board.access.reach import count_everyone, is_reachable, reached_by_handle
 from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import (
     Listed,
@@ -94,17 +94,26 @@ def _select(query: ChannelQuery, selection: Selection, limit: int) -> SearchQuer
 @resolves(CheckMentions, Askers.CHANNEL_READERS)
 def _check_mentions(board: StateMachine, request: Request, query: CheckMentions) -> MentionReport:
     settings, mentions = board.settings, find_mentions(query.text, board.names)
-    seen = set(Sight(settings, request.user).among(mentions.users))
-    if seen != mentions.users:  # To a guest, the name of a hidden person is nobody's.
-        shown = {user: board.names.shown.get(user, "") for user in seen}
-        mentions = find_mentions(query.text, NameIndex.of(shown))
+    by_handle = {
+        handle: reached_by_handle(settings, handle, query.channel, request.time)
+        for handle in mentions.handles
+    }
+    sight = Sight(settings, request.user)
+    if sight.is_limited:
+        # To a guest, the name of a hidden person is nobody's, and a handle that reaches nobody doesn't exist.
+        by_handle = {handle: people for handle, people in by_handle.items() if people}
+        names = NameIndex.of({user: board.names.shown.get(user, "") for user in sight.among(mentions.users)})
+        names.handles.update(by_handle)
+        if any(user not in sight for user in mentions.users) or len(by_handle) < len(mentions.handles):
+            mentions = find_mentions(query.text, names)
     reached = {user for user in mentions.users if is_reachable(settings, user, query.channel, request.time)}
     may_call = may_mention_all(settings, request.user, request.auth_method, query.channel)
     calls_all = mentions.everyone and may_call
     return MentionReport(
-        tuple(sorted(reached)),
+        tuple(sorted(reached.union(*by_handle.values()))),
         tuple(sorted(mentions.users - reached)),
         mentions.unknown,
         mentions.everyone and not may_call,
         count_everyone(board, query.channel, request.user, request.time) if calls_all else None,
+        tuple(handle for handle, people in by_handle.items() if not people),
     )

@@ -52,6 +52,7 @@ from bulletin.core.board.settings import (
     FILE,
     FOLLOWING,
     GROUP_LIMIT,
+    HANDLE,
     HIDDEN_MUTES,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
@@ -363,8 +364,11 @@ def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope,
 
 
 def without_others(shown: dict[str, Any], guest: str) -> dict[str, Any]:
-    """Return the board's settings for a guest: of those that list users, only the guest's own entry."""
-    return shown | {
+    """Return the board's settings for a guest: of those that list users, only the guest's own entry.
+
+    A guest gets no handles either, since their names describe the whole organisation.
+    """
+    return {setting: value for setting, value in shown.items() if setting != HANDLE} | {
         setting: {user: value for user, value in shown[setting].items() if user == guest}
         for setting, rule in DECLARED
         if rule.key is Key.USER and rule.reader is Reader.MEMBERS and setting in shown

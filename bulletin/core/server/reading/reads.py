@@ -66,6 +66,7 @@ from bulletin.core.server.reading import (
     contact_queries,  # noqa: F401 - they declare resolvers
     directory_queries,  # noqa: F401 - they declare resolvers
     grant_queries,  # noqa: F401 - they declare resolvers
+    handle_queries,  # noqa: F401 - they declare resolvers
     home_queries,  # noqa: F401 - they declare resolvers
     import_queries,  # noqa: F401 - they declare resolvers
     people_queries,  # noqa: F401 - they declare resolvers

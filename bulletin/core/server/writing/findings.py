@@ -4,6 +4,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.reach import mentioned_users
 from bulletin.core.board.command_rules import Draft, stream_kind_of
 from bulletin.core.board.commands import (
     NO_FINDINGS,
@@ -62,7 +63,8 @@ def _with_mentions(
     if is_stranger or not draft.rule.has_mentions or stream_kind_of(draft.payload) is StreamKind.INBOX:
         return findings
     found = find_mentions(draft.message, board.names, revision)
-    return attrs.evolve(findings, mentions=found.stored, mentions_all=found.everyone)
+    users = mentioned_users(board.settings, found, draft.target, request.time)
+    return attrs.evolve(findings, mentions=users, mentions_all=found.everyone)
 
 
 def with_findings_of(request: Request, findings: Findings) -> Findings:

@@ -52,7 +52,7 @@ _CONTROL_SEQUENCE: Final = re.compile(
       | (?P<bare_url>(?<!\w<)(?>[a-z\d-]++\.)++[a-z]{2,}+(?::\d++)?(?:[/?\#][^<>|\s]*+|(?=\|)))
       | (?P<mention>[@\#][\w.-]++)
       | !(?P<audience>here|channel|everyone|group)
-      | !subteam\^(?P<group>\w++)
+      | !subteam\^(?P<group>[\w.-]++)
       | !date\^(?P<seconds>\d++)\^(?P<date_format>[^<>|^]*+)(?:\^(?P<date_url>[^<>|]*+))?
     )(?:\|(?P<label>[^<>]*+))?>""",
     re.VERBOSE | re.IGNORECASE,

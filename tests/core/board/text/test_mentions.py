@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.text.mentions import find_legacy_mentions
 from bulletin.core.board.text.names import NameIndex, has_everyone_word
 from bulletin.core.formatting.mentions import find_mentions
-from tests.support.mention_cases import CASES
+from tests.support.mention_cases import CASES, HANDLE_CASES, HANDLES
 
 
 class MentionTests(SynchronousTestCase):
@@ -16,6 +16,16 @@ class MentionTests(SynchronousTestCase):
         for case in CASES:
             found = find_mentions(case.text, NameIndex.of(case.people))
             self.assertEqual((found.users, found.everyone), (case.users, case.everyone), case.text)
+
+    def test_handles_are_matched_apart_from_names(self):
+        for case in HANDLE_CASES:
+            names = NameIndex.of(case["people"])
+            names.handles.update(HANDLES)
+            found = find_mentions(case["text"], names)
+            self.assertEqual(
+                (list(found.handles), sorted(found.users)), (case["handles"], case["users"]), case
+            )
+            self.assertEqual(find_legacy_mentions(case["text"], names).handles, ())
 
     def test_legacy_posts_keep_their_grammar(self):
         for case in CASES:

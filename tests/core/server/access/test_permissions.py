@@ -180,6 +180,8 @@ TABLE = (
     Row("updates", {"cursor": ...}, allow({"member"}), LETTER),
     Row("add_bot", {"name": "meu_robo", "key": "bib_" + "m" * 32}, allow(ACCOUNTS - {"muted_everywhere"})),
     Row("public_channels", {}, LIST),
+    Row("set_handle", {"name": "plantao"}, ADMINISTER),  # test_handles.py has a team's permissions
+    Row("handle", {"name": "plantao"}, LIST),
     Row("home", {}, allow(ACCOUNTS)),
     Row("bots", {}, allow(OWNERS), "ajudante"),
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
@@ -558,6 +560,7 @@ class PermissionTests(AccountsTestCase):
         self.report_id = self.done("reports", **owner)["reports"][0]["id"]
         self.token("principal")
         self.administer("set", setting="administrador", which="principal", value=True)
+        self.administer("set_handle", name="plantao", members=["bystander"])
         self.done("pin", seq=1, **HERE, **owner)
         self.done("login", user="forgetful")
         self.administer("create_link", kind="reset", key=LINK_KEY, which="forgetful")

@@ -165,6 +165,7 @@ type AccountSettings = {
   robos_reservados?: SettingValues['robos_reservados'];
   fixar_e_chamar?: SettingValues['fixar_e_chamar'];
   adesao?: SettingValues['adesao'];
+  mencoes_coletivas?: Record<string, true>;
   nome?: SettingValues['nome'];
   pagina?: SettingValues['pagina'];
   finalidade?: SettingValues['finalidade'] | null;

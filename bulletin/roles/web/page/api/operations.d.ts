@@ -44,6 +44,7 @@ interface Operations {
   follow: { fields: Requests.Follow; reply: Replies.Amended; safe: false };
   grants: { fields: Requests.Grants; reply: Replies.GrantList; safe: true };
   group: { fields: Requests.Group; reply: Replies.GroupOpened; safe: false };
+  handle: { fields: Requests.Handle; reply: Replies.HandleShown; safe: true };
   history: { fields: Requests.History; reply: Replies.PublishedPage; safe: true };
   home: { fields: Requests.Home; reply: Replies.Home; safe: true };
   hook: { fields: Requests.Hook; reply: Replies.Posted; safe: false };
@@ -105,6 +106,7 @@ interface Operations {
   send_scheduled: { fields: Requests.SendScheduled; reply: Replies.Posted; safe: false };
   set: { fields: Requests.Set; reply: Replies.Noted; safe: false };
   set_email: { fields: Requests.SetEmail; reply: Replies.Noted; safe: false };
+  set_handle: { fields: Requests.SetHandle; reply: Replies.Noted; safe: false };
   set_roles: { fields: Requests.SetRoles; reply: Replies.RolesChanged; safe: false };
   settings: { fields: Requests.Settings; reply: Replies.SettingsShown; safe: true };
   setup: { fields: Requests.Setup; reply: Replies.LoggedIn; safe: false };
@@ -404,6 +406,10 @@ declare namespace Requests {
     & May<'user', string>
     & Must<'membros' | 'members', string[]>
     & May<'id', string>;
+  type Handle =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & May<'user', string>
+    & Must<'nome' | 'name', string>;
   type History =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'votante' | 'voter', string>
@@ -778,6 +784,12 @@ declare namespace Requests {
     & May<'idioma' | 'language', string>
     & May<'summaries', boolean>
     & May<'resets', boolean>
+    & May<'id', string>;
+  type SetHandle =
+    & May<'user', string>
+    & Must<'nome' | 'name', string>
+    & May<'membros' | 'members', string[]>
+    & May<'remover' | 'remove', boolean>
     & May<'id', string>;
   type SetRoles =
     & May<'user', string>
@@ -1249,6 +1261,10 @@ declare namespace Replies {
     sso_members?: boolean;
     titles?: string[];
   }
+  interface HandleShown {
+    members: string[];
+    may_change: boolean;
+  }
   interface Home {
     waiting: Question[];
     mine: Question[];
@@ -1374,6 +1390,8 @@ declare namespace Replies {
     all_denied: boolean;
     total_todos?: number;
     all_count?: number;
+    coletivas_vazias?: string[];
+    empty_handles?: string[];
   }
   interface MovePreview {
     ganham: string[];
@@ -1929,6 +1947,8 @@ interface SettingValues {
   fixar_e_chamar: boolean;
   adesao: boolean;
   adesao_usada: boolean;
+  mencoes_coletivas: boolean;
+  na_mencao_coletiva: boolean;
   convite: string;
   administrador: boolean;
   banido: boolean;
@@ -2081,6 +2101,8 @@ type SettingName =
   | 'robos_reservados'
   | 'fixar_e_chamar'
   | 'adesao'
+  | 'mencoes_coletivas'
+  | 'na_mencao_coletiva'
   | 'convite'
   | 'administrador'
   | 'banido'
@@ -2301,6 +2323,11 @@ type ErrorReason =
   | 'so_docentes_descartam'
   | 'outra_data'
   | 'fixados'
+  | 'nome_coletiva'
+  | 'coletiva_homonima'
+  | 'coletiva_inexistente'
+  | 'coletivas_demais'
+  | 'coletiva_grande'
   | 'usuarios_demais'
   | 'canais_demais'
   | 'grupos_demais'

@@ -27,6 +27,7 @@ import { speakOpenedThread, speakPost } from '../features/conversation/spoken.js
 import { openFiles } from '../features/files/open.js';
 import { GroupMembers } from '../features/groups/members.js';
 import { NewMessage } from '../features/groups/new-message.js';
+import { openHandle } from '../features/handles/open.js';
 import { Home } from '../features/home/home.js';
 import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
@@ -40,6 +41,7 @@ import { ThreadButtons } from '../features/threads/buttons.js';
 import { Overview } from '../features/threads/overview.js';
 import { ThreadPane } from '../features/threads/pane.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
+import { handleNames } from '../model/names/handles.js';
 import { isTeam } from '../model/names/teachers.js';
 import { isSamePost, setsState, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
@@ -159,6 +161,7 @@ export class Chat {
       channel: () => this.topic.channel,
       members: () => Object.keys(this.topic.settings.papel ?? {}),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
+      handles: () => (this.conversation?.name[0] === '#' ? handleNames() : []),
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
       channels: (typed) => this.board.suggestedLabels(typed, this.conversation?.name),
       chainRoot: () => this.conversation?.chain?.root,
@@ -189,6 +192,8 @@ export class Chat {
     document.addEventListener('click', ({ target }) => {
       const { user, bot } = target.closest('.who, .rows .person')?.dataset ?? {};
       if (user) openCard(user, bot === 'true', this.board, this.topic);
+      const { handle } = target.closest('.text .handle')?.dataset ?? {};
+      if (handle) openHandle(this.board, handle);
     });
     this.board.onChange((change) => this.#follow(change));
     onChange((key) => {

@@ -27,6 +27,7 @@ import { offerSpaces } from '../features/spaces/open.js';
 import { offerTrash } from '../features/trash/open.js';
 import { arriveFromProvider, offerProviderButton, offerProviderMenu } from '../features/sso/loader.js';
 import { startWelcome } from '../features/welcome/welcome.js';
+import { findHandlesIn } from '../model/names/handles.js';
 import { findTeachersIn } from '../model/names/teachers.js';
 import { shareFileLinks } from '../state/file-address.js';
 import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
@@ -150,6 +151,7 @@ async function start() {
   find('chat').hidden = false;
   chat = new Chat(user);
   findTeachersIn(chat.board);
+  findHandlesIn(chat.board);
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
   offerBots(chat.board);

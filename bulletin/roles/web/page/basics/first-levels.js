@@ -8,4 +8,5 @@ export const FIRST_LEVELS = {
   LATER_KEEPS_WAITING: 27,
   UNSAVE_BY_NUMBER: 27,
   preview_change: 27,
+  set_handle: 27,
 };

@@ -10,6 +10,7 @@ import { say as sayOfGuests } from '../../widgets/guests/sentences.js';
 import { contactSection } from './contact-section.js';
 import { purposeRows } from '../purpose/settings.js';
 import { joiningRow } from './joining-row.js';
+import { handlesSection } from './handles-section.js';
 import { ownerlessChannels } from './ownerless.js';
 import { fetchPeople } from './people.js';
 import { plainSettings } from './plain-settings.js';
@@ -25,6 +26,7 @@ export function boardTab(admin) {
   const saved = element('span', { className: 'muted', role: 'status' });
   const name = boardNameField('board-name-field', '');
   const contact = contactSection(admin);
+  const handles = handlesSection(admin);
   const ownerless = ownerlessChannels(admin);
   let stored = { name: '', policy: '', channelPolicy: '' };
   const plain = plainSettings(admin);
@@ -67,10 +69,11 @@ export function boardTab(admin) {
   };
 
   return {
-    content: element('div', {}, purpose.list, form, contact.section, ownerless.section),
+    content: element('div', {}, purpose.list, form, handles.section, contact.section, ownerless.section),
     async load() {
       const { settings } = await read('settings');
       await ownerless.show(settings.sem_dono ?? []);
+      handles.show(settings);
       contact.show(settings);
       purpose.show(settings);
       joining.show(settings);

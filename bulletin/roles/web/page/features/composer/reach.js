@@ -14,10 +14,11 @@ const listed = (names) => names.slice(0, LISTED).join(', ') + (names.length > LI
  * Returns the sentences for a post in a channel.
  * @param {Replies.MentionReport} report
  */
-export function missedInChannel({ unknown, unreachable, all_denied: isAllDenied }) {
+export function missedInChannel({ unknown, unreachable, all_denied: isAllDenied, empty_handles: empty = [] }) {
   return [
     ...(unknown.length ? [say('unknown', { names: listed(unknown.map((word) => `@${word}`)) })] : []),
     ...(unreachable.length ? [say('unreachable', { names: listed(unreachable.map(displayName)) })] : []),
+    ...empty.slice(0, LISTED).map((handle) => say('emptyHandles', { names: `@${handle}` })),
     ...(isAllDenied ? [say('allDenied')] : []),
   ];
 }

@@ -28,6 +28,7 @@ const MOST = 6;
  * @property {() => string[]} [members] Those who have a role in it.
  * @property {string[]} [best] The servers' matches, in their order.
  * @property {() => string[]} recent The authors in the open conversation, the latest first.
+ * @property {() => string[]} [handles] Those that can be used here.
  * @property {() => boolean} mayMentionAll
  * @property {(typed: string) => string[]} channels Titles, or names where there is none or the name is typed in full.
  */
@@ -60,12 +61,12 @@ function skipsWordsOf(name, typed) {
 }
 
 /**
- * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last,
+ * Returns the people who fit, and then the handles and `@all`. An exact match comes first, followed by those who wrote last,
  * and by the channel's members. Other guests come last, since they probably can't read it.
  * @param {string} typed
  * @param {Sources} sources
  */
-function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] }) {
+function mentionsFor(typed, { people, recent, mayMentionAll, members, handles, best = [] }) {
   const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
   // '@ana sim' is an answer to ana, which Enter must not turn into '@Ana Simões'.
   if (typed.includes(' ') && [...users.keys()].some((name) => fold(typed).startsWith(`${fold(name)} `))) return [];
@@ -83,10 +84,18 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] 
   });
   const free = mayMentionAll() ? everyoneWords(people()) : [];
   const word = [say('everyoneWord'), ...free].find((each) => free.includes(each) && each.startsWith(typed.toLowerCase()));
-  if (!word) return ranked;
-  const everyone = { text: `@${word}`, label: word, sign: '@', detail: say('everyoneHelp') };
+  /** @type {string[]} */
+  const lists = complete(handles?.() ?? [], typed).filter((/** @type {string} */ name) => fold(name).startsWith(fold(typed)));
+  const groups = [...lists.map((label) => ({ label, detail: say('handleHelp') })),
+    ...(word ? [{ label: word, detail: say('everyoneHelp') }] : [])]
+    .map((each) => ({ ...each, text: `@${each.label}`, sign: '@' }));
   // First once it is typed in full, so that Enter doesn't turn @all into @allan.
-  return word === typed.toLowerCase() ? [everyone, ...ranked] : [...ranked.slice(0, MOST - 1), everyone];
+  const whole = groups.filter(({ label }) => label === typed.toLowerCase());
+  const rest = groups.filter((each) => !whole.includes(each));
+  // People leave them half of the list, in which @all keeps its place.
+  const room = Math.max(MOST / 2, MOST - whole.length - ranked.length);
+  const last = rest.length > room ? [...rest.slice(0, room - 1), rest[word ? rest.length - 1 : room - 1]] : rest;
+  return [...whole, ...ranked.slice(0, MOST - whole.length - last.length), ...last];
 }
 
 /** @type {Record<string, (typed: string, sources: Sources) => Suggestion[]>} */

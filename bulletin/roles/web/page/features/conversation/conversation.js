@@ -4,6 +4,7 @@ import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
 import { PAGE_POSTS_MAX as REREAD } from '../../basics/limits.js';
 import { navigate, replacePlace } from '../../basics/navigation.js';
+import { handleNames } from '../../model/names/handles.js';
 import { isTeam } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
 import { parsePlace, placeKey, placeOf } from '../../model/places.js';
@@ -286,7 +287,7 @@ export class Conversation {
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
     if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
     if (event === 'settings' && this.posts.items.length) this.#drawSoon(); // a block folds posts
-    if (event === 'later') this.#drawSoon();
+    if (event === 'later' || event === 'board') this.#drawSoon(); // the board may have another handle
     const changesLines = change.news || (event === 'thread' && change.channel === channel);
     if (changesLines && this.foldsReplies) this.#drawSoon();
     if (post?.responde) this.counts?.follow(post, event === 'edit');
@@ -506,6 +507,7 @@ export class Conversation {
     const context = {
       me, people, channels: board.labels(name), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
       sender: this.sender,
+      handles: name[0] === '#' ? handleNames() : [],
       isGroup: board.isGroup(name),
       answered: (number) => this.answered(number),
       vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),

@@ -12,6 +12,7 @@ import { linkChannels } from '../../model/formatting/channel-links.js';
 import { direction, lineDirection } from '../../model/formatting/direction.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
+import { handleNames } from '../../model/names/handles.js';
 import { splitMention } from '../../model/formatting/mention.js';
 import { shortened } from '../../model/formatting/shortening.js';
 import { displayName, hasName } from '../../model/names/directory.js';
@@ -309,7 +310,7 @@ function update(child, row, context) {
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
   const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat().filter(hasName)].map(displayName);
-  names.push(...(post?.mencoes ?? []).map(displayName));
+  names.push(...(post?.mencoes ?? []).map(displayName), text?.includes('@') && `${context.handles}`);
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
   const version = JSON.stringify([post?.isStandIn, post?.isCut, new Date(row.time * 1000).getTimezoneOffset(),
@@ -450,7 +451,7 @@ function reactions(post, { me, react, archived, hasAskedAnonymously }) {
 
 /** A text that is no post, such as a topic, formatted like one. */
 export const renderText = (text, board, here) =>
-  body(text, { me: board.user, people: board.people, channels: board.labels(here) });
+  body(text, { me: board.user, people: board.people, channels: board.labels(here), handles: here?.[0] === '#' ? handleNames() : [] });
 
 /** A text that can't be formatted is shown as it was typed, and its post keeps its files and reactions. */
 function body(text, context, old) {
@@ -489,7 +490,7 @@ function formatted(text, context, isUnfolded) {
   return result;
 }
 
-function shown(all, context, parts = partsFor(context.me, context.people, context.withAll, context.named)) {
+function shown(all, context, parts = partsFor(context.me, context.people, context.withAll, context.named, context.handles)) {
   const result = [];
   let lists = []; // those that are open, from the outermost
   for (const block of all) {
@@ -541,7 +542,8 @@ const STYLES = Object.entries({ mention: 'mark', named: 'b', code: 'code', bold:
 
 function inline(part) {
   let result = part.formula && !part.href ? formula(part.text) : part.text;
-  if (part.href?.[0] === '#') result = element('a', { href: part.href, className: 'channel' }, result);
+  if (part.handle) result = element('button', { type: 'button', className: 'plain handle', 'aria-haspopup': 'dialog', 'data-handle': part.handle }, result);
+  else if (part.href?.[0] === '#') result = element('a', { href: part.href, className: 'channel' }, result);
   else if (part.href && onThisPage(part.href)) result = element('a', { href: onThisPage(part.href) }, result);
   else if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
   for (const [style, name] of STYLES) if (part[style]) result = element(name, {}, result);

@@ -20,6 +20,8 @@ export const say = teamSentenceTable({
   notSaved: 'Not saved. {reason}',
   everyoneWord: 'as in @all|all',
   everyoneHelp: 'Notify everybody here',
+  handleHelp: 'Notify its people',
+  emptyHandles: '{names} notified nobody. It has no people who can read this channel.',
   unknown: 'Nobody is called {names}. Type @ to choose a name.',
   unreachable: 'Not notified: {names}. Mentions reach only people who can read this channel.',
   closeMatchesCut: 'Close matches may be missing. Name a channel with in: to look for them there.',

@@ -190,18 +190,19 @@ function nameAt(typed, mention) {
 }
 
 /** Returns a function that splits a text, with {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
-function compileMentions(me, people, withAll, others) {
+function compileMentions(me, people, withAll, others, handles) {
   const theirs = others.filter((user) => user !== me).flatMap(namesOf);
   const own = [...(me ? namesOf(me) : []), ...(withAll ? everyoneWords(people) : [])];
   const called = [...own, ...theirs];
-  if (!called.length) return plainly;
+  if (!called.length && !handles.length) return plainly;
   const mine = called.map(folded);
   const continues = (name, own) => name.length > own.length && folded(name).startsWith(folded(own));
   const addsOnlyPunctuation = (name) => me && namesOf(me).some((own) => continues(name, own) && !/[\p{L}\p{N}]/u.test(name.slice(own.length)));
   const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => continues(name, own)) && !addsOnlyPunctuation(name));
   const pattern = (name) => escaped(name) + (UNSPACED.test(name.at(-1)) ? `(?!${UNSPACED.source})` : '');
-  const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(pattern).join('|');
-  const mention = new RegExp(`^@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'iu');
+  const anyOf = (list) => list.sort((a, b) => b.length - a.length).map(pattern).join('|') || '(?!)';
+  const [mention, handleMention] = [[...longer, ...called], [...handles]]
+    .map((list) => new RegExp(`^@(${anyOf(list)})(?:(?=${UNSPACED.source})|${NAME_END})`, 'iu'));
   const inWord = new RegExp(IN_WORD, 'u'); // older Safaris have no lookbehind
   return (text) => {
     const result = [];
@@ -210,20 +211,26 @@ function compileMentions(me, people, withAll, others) {
     const prose = outsideBareLinks(text);
     for (const { index } of prose.matchAll(/@/g)) {
       if (index < looked || inWord.test(text.substring(index - 2, index))) continue;
-      const { name, length } = nameAt(prose.slice(index, index + NAME_WINDOW), mention);
-      looked = index + length;
-      if (!mine.includes(folded(name))) continue;
-      result.push(...plainly(text.slice(end, index)), { text: text.slice(index, looked), [own.map(folded).includes(folded(name)) ? 'mention' : 'named']: true });
-      end = looked;
+      const typed = prose.slice(index, index + NAME_WINDOW);
+      // A handle is matched apart from the names, so that nobody's name can capture it.
+      const [person, handle] = [nameAt(typed, mention), nameAt(typed, handleMention)];
+      looked = index + Math.max(person.length, handle.length);
+      if (!handle.name && !mine.includes(folded(person.name))) continue;
+      // The board has added a handle's people to the post's mentions.
+      const isOwn = handle.name ? others.includes(me) : own.map(folded).includes(folded(person.name));
+      const stop = index + (handle.length || person.length);
+      result.push(...plainly(text.slice(end, index)),
+        { text: text.slice(index, stop), [isOwn ? 'mention' : 'named']: true, ...(handle.name && { handle: folded(handle.name) }) });
+      end = stop;
     }
     return [...result, ...plainly(text.slice(end))];
   };
 }
 
 /** Compiling reads every user's names, so it waits for the first @, and serves all pieces of a post. */
-function mentionsFor(me, people, withAll, others = []) {
+function mentionsFor(me, people, withAll, others = [], handles = []) {
   let compiled;
-  return (text) => (text.includes('@') ? (compiled ??= compileMentions(me, people, withAll, others))(text) : plainly(text));
+  return (text) => (text.includes('@') ? (compiled ??= compileMentions(me, people, withAll, others, handles))(text) : plainly(text));
 }
 
 /** Code, links, calls, and what is between them. `typed`: the text keeps its backticks. */
@@ -434,9 +441,9 @@ function aroundFences(whole) {
  */
 export const parts = (block, me, people = [], withAll = false) => partsFor(me, people, withAll)(block);
 
-/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. Mentions of `others` get `named`. */
-export function partsFor(me, people, withAll, others) {
-  const mentions = mentionsFor(me, people, withAll, others);
+/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. Mentions of `others` get `named`, and those of `handles` also `handle`. */
+export function partsFor(me, people, withAll, others, handles) {
+  const mentions = mentionsFor(me, people, withAll, others, handles);
   return function partsOf({ kind, text, rows, masked = rows ?? text }) {
     if (kind === 'table') {
       return rows.flatMap((row, line) => row.flatMap((cell, column) =>

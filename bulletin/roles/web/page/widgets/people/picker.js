@@ -121,6 +121,12 @@ export class PeoplePicker {
   }
 
   /** @param {string[]} users */
+  add(...users) {
+    for (const user of users) this.#chosen.add(user);
+    this.#show();
+  }
+
+  /** @param {string[]} users */
   remove(...users) {
     for (const user of users) this.#chosen.delete(user);
     // Once a form has sent everybody, unticking a group would not take its people out again.
