@@ -157,6 +157,15 @@ POSTED = (
         ),
         f"ana pushed [2 commits]({TEA}/{OLD}) to `main`{_TWO_LINES}",
     ),
+    (
+        gitea("push", **pushed(_TWO, before=NONE, total_commits=10, compare_url=f"{TEA}/c")),
+        f"ana created [a branch]({TEA}/c): main{_TWO_LINES}",
+    ),
+    (
+        gitea("push", **pushed(_TWO, total_commits=10, compare_url=f"{TEA}/c")),
+        f"ana pushed [10 commits]({TEA}/c) to `main`{_TWO_LINES}",
+    ),
+    (gitea("push", **pushed([commit(1)], before=commit(1)["id"])), f"ana connected [this webhook]({TEA})"),
     (gitea("delete", ref="cart", ref_type="branch"), f"ana deleted [a branch]({TEA}): cart"),
     (github("pull_request", action="ready_for_review", pull_request=TOPIC), _READY),
     (_retitled("[wip] Fix the cart"), _READY),

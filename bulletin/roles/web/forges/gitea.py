@@ -9,7 +9,10 @@ from bulletin.roles.web.forges.activity import MERGE_QUEUE_PREFIXES, Action, Act
 from bulletin.roles.web.forges.fields import Fields
 
 _DRAFT_PREFIXES: Final = ("WIP:", "[WIP]")
-"""The default prefixes that make a pull request a draft. No event says that one is ready, except for its new title."""
+"""The default prefixes that make a pull request a draft. Only its new title shows that it has become ready."""
+
+_NEW_BRANCH_COMMITS_MAX: Final = 10
+"""Gitea stops counting a new branch's commits at this number."""
 
 origin: Final = github.origin
 
@@ -17,6 +20,8 @@ origin: Final = github.origin
 def activity(event: str, delivery: Fields) -> Activity | None:
     """Return what a delivery reports, or None if that is not worth a post."""
     match event, delivery.text("action"):
+        case "push", _:
+            return _push(delivery)
         case "delete", _ if delivery.text("ref_type") == "branch":  # A deleted tag arrives as a push too.
             branch, url = delivery.text("ref"), delivery.text("repository.html_url")
             is_noise = branch.startswith(MERGE_QUEUE_PREFIXES)
@@ -30,6 +35,16 @@ def activity(event: str, delivery: Fields) -> Activity | None:
         case "action_run_failure" | "workflow_run_failure", _:
             return _failure(delivery)
     return github.activity(event, delivery)
+
+
+def _push(delivery: Fields) -> Activity | None:
+    before = delivery.text("before")
+    if before == delivery.text("after"):  # The button that tests a webhook invents this push.
+        return Activity(Action.CONNECTED, Thing.WEBHOOK, delivery.text("repository.html_url"))
+    push = github.activity("push", delivery)
+    if push is not None and push.thing == _NEW_BRANCH_COMMITS_MAX and not before.strip("0"):
+        return attrs.evolve(push, action=Action.CREATED, thing=Thing.BRANCH, title=push.branch)
+    return push
 
 
 def _has_draft_prefix(delivery: Fields, field: str) -> bool:
