@@ -2,7 +2,8 @@
 
 The board's markup has no escapes, and its marks take effect only beside certain characters. So each line is
 written, read back, and simplified until it says what was meant. The words matter most: bold and italics are
-dropped, a stroke gets blanks around it, a link becomes ``label (URL)``, and a literal sign gets invisible neighbours.
+dropped, a stroke gets blanks around it, a link becomes ``label (URL)``, and a literal sign gets invisible
+neighbours.
 """
 
 import re
@@ -192,7 +193,8 @@ class _Checker:
 def _stroke_marks(pieces: list[str], run: _Run) -> _Marks:
     """Return the plainest marks that the board takes for those of a stroke.
 
-    A blank separates a mark from its neighbour. The invisible U+034F counts as the letter that a mark must touch.
+    A blank separates a mark from its neighbour. A mark must also touch a letter, and the invisible U+034F
+    counts as one.
     """
     before = pieces[run.start - 1][-1] if run.start else ""
     after = pieces[run.end][0] if run.end < len(pieces) else ""
