@@ -22,7 +22,7 @@ what they missed from the history.
     file_access, file_cache                 read a file with a visitor's permission; keep recent ones
     file_links                              opens a file's address as the page's current user, or says why not
     webhooks, slack/, forges/               accept incoming webhooks, and convert their messages
-    large_bodies                            bounds the memory that their bodies take together
+    webhook_turns                           shares memory, threads and the board between webhooks
     stream_routes, streams, stream_reads    open event streams; limit them, and their reads
     feed, events, update_stream             feed the streams of pages, and of scripts
     post_events                             encodes a post once for all scripts

@@ -39,15 +39,28 @@ class Body:
 
         :raises Disconnected: the client disconnected first.
         """
+        await self._fill(size)
+        data = bytes(memoryview(self._buffer)[:size])
+        del self._buffer[:size]
+        return data
+
+    async def fits_into_buffer(self) -> bool:
+        """Return whether an unread body has at most `BUFFER_BYTES`. A chunked one must arrive to show that.
+
+        :raises Disconnected: the client disconnected first.
+        """
+        if self.length is not None:
+            return self.length <= BUFFER_BYTES
+        await self._fill(BUFFER_BYTES + 1)
+        return len(self._buffer) <= BUFFER_BYTES
+
+    async def _fill(self, size: int) -> None:
         while len(self._buffer) < size and not self.complete:
             if self._disconnected:
                 raise Disconnected
             arrival = self._arrival = Deferred()
             self._resume()
             await arrival
-        data = bytes(memoryview(self._buffer)[:size])
-        del self._buffer[:size]
-        return data
 
     async def read_all(self, limit: int, text_field: str | None = None) -> bytes:
         """Return the whole body.

@@ -13,10 +13,12 @@ from math import ceil
 from typing import Final, NamedTuple
 from urllib.parse import parse_qs, unquote
 
+import attrs
 from twisted.internet.defer import Deferred
 from twisted.internet.threads import deferToThread
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.core.board.commands import token_id
 from bulletin.core.board.text.validation import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX, MIB, REQUEST_BYTES_MAX
@@ -25,15 +27,15 @@ from bulletin.core.operations.table import ReadLevel
 from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
 from bulletin.core.utf8 import decode_prefix
 from bulletin.i18n import Language
-from bulletin.roles.web.body import Body
+from bulletin.roles.web.body import BUFFER_BYTES, Body
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.forges import gitea, github, gitlab
 from bulletin.roles.web.forges.activity import post_text
 from bulletin.roles.web.forges.fields import Fields
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.roles.web.large_bodies import LargeBodies
 from bulletin.roles.web.slack.message import webhook_text
 from bulletin.roles.web.slack.payload import ITEMS_MAX, parse_payload
+from bulletin.roles.web.webhook_turns import Turns
 
 _SLACK_ERRORS: Final = {
     Code.NO_SUCH_CHANNEL: (404, "channel_not_found"),
@@ -56,7 +58,7 @@ _REMEMBERED_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN, Code.MUTED, Co
 _INLINE_BYTES_MAX: Final = 4 * KIB
 """Bodies above this size are converted in a thread, so that they do not block the reactor.
 
-A megabyte takes seconds, so their key is checked first.
+So are all of a forge's deliveries, because a thousand may arrive at once.
 """
 
 DELIVERY_BYTES_MAX: Final = 4 * MIB
@@ -65,6 +67,17 @@ _DELIVERY_ITEMS_MAX: Final = 400_000
 
 _MESSAGE_FIELDS: Final = frozenset({"text", "blocks", "attachments", "content", "body", "title"})
 """A body with one of these is in a chat's format, which Gitea sends with the same headers as its own."""
+
+LARGE_READS_EACH: Final = 2
+LARGE_READS_TOTAL: Final = 16
+"""How many bodies that exceed a connection's buffer are read at once. The others stay with their senders."""
+
+CONVERSIONS_EACH: Final = 1
+CONVERSIONS_TOTAL: Final = 4
+"""How many bodies are converted in threads at once. Decoded, a body may take ten times its size."""
+
+FORGE_POSTS_EACH: Final = 16
+"""How many of a forge's events are sent to the board at once. Everybody's posts share that connection."""
 
 _POSTED_IDS_MAX: Final = 10_000
 
@@ -102,9 +115,15 @@ class Webhooks:
 
     def __init__(self, link: BoardConnection) -> None:
         self._link: Final = link
-        self._large_bodies: Final = LargeBodies()
+        self._large_reads: Final = Turns(LARGE_READS_EACH, LARGE_READS_TOTAL)
+        self._conversions: Final = Turns(CONVERSIONS_EACH, CONVERSIONS_TOTAL)
+        self._forge_posts: Final = Turns(FORGE_POSTS_EACH)
+        self._same_event: Final = Turns(1)
+        """Deliveries of one event have one request id, which the connection refuses while it is in use."""
         self._checks: Final[dict[CheckWebhook, list[Deferred[object]]]] = {}
         """The checks in progress, each with the requests that wait for it."""
+        self._known_keys: Final[set[str]] = set()
+        """The ids of the keys that have passed a check."""
         self._posted_ids: Final = OrderedDict[str, None]()
         """The ids of the latest posts. The board answers a repeated request just like the first one."""
 
@@ -135,37 +154,47 @@ class Webhooks:
             return _text_response(200, "ignored")
         if is_blank(text):
             return _text_response(400, "no_text")
-        is_forge, is_new = bool(sender.event), False
-        for number, post in enumerate(split_into_posts(text)):
+        post = PublishByWebhook(name, channel, text, from_forge=bool(sender.event))
+        if not post.from_forge:
+            await self._post(post, key, token)
+            return _text_response(200, "ok")  # These senders take any other word for a failure.
+        # A forge doesn't retry, so its events wait for their turn, even if it has hung up.
+        async with self._forge_posts.take(token, len(text)), self._same_event.take(f"{token} {key}", 0):
+            return _text_response(200, "ok" if await self._post(post, key, token) else "ignored")
+
+    async def _post(self, post: PublishByWebhook, key: str, token: str) -> bool:
+        """Publish a message of any length, and return whether it is new."""
+        is_new = False
+        for number, part in enumerate(split_into_posts(post.message)):
             # Request ids are scoped to the name, which several webhooks may share, so include the token.
-            id_ = sha256(f"{token} {channel} {key} {number}".encode()).hexdigest() if key else None
+            id_ = sha256(f"{token} {post.channel} {key} {number}".encode()).hexdigest() if key else None
             try:
-                await _publish(self._link, PublishByWebhook(name, channel, post, is_forge), id_, token)
+                await _publish(self._link, attrs.evolve(post, message=part), id_, token)
             except Refused as error:
-                if error.refusal.code is not Code.ID_REUSED or not is_forge:
+                if error.refusal.code is not Code.ID_REUSED or not post.from_forge:
                     raise
-                return _text_response(200, "ignored")  # The first message with this key had other words.
+                return False  # The first message with this key had other words.
             is_new |= id_ is None or self._remember(id_)
-        # Other senders take anything but "ok" for a failure.
-        return _text_response(200, "ok" if is_new or not is_forge else "ignored")
+        return is_new
 
     async def _read(self, body: Body, sender: _Sender, channel: str, token: str) -> _Message:
         """Read a body and convert it."""
         limit = DELIVERY_BYTES_MAX if sender.event else REQUEST_BYTES_MAX
         if (body.length or 0) > limit:
             raise Refusal(Code.TOO_LARGE)
-        check = CheckWebhook(ReadLevel.LINEARIZABLE, channel, token)
-        if body.length is None or body.length > _INLINE_BYTES_MAX:
-            await self._check_key(check)
-            async with self._large_bodies.place(token, body.length):
-                converted: _Message = await deferToThread(
-                    partial(_convert, sender, await body.read_all(limit))
-                )
-                return converted
-        message = _convert(sender, await body.read_all(limit))
-        if message.text is None:
-            await self._check_key(check)  # A wrong or revoked URL must not look as if it worked.
-        return message
+        if not sender.event and body.length is not None and body.length <= _INLINE_BYTES_MAX:
+            return _convert(sender, await body.read_all(limit))
+        # Without this, a wrong URL could take turns, and would look as if it worked for an ignored event.
+        await self._check_key(CheckWebhook(ReadLevel.LINEARIZABLE, channel, token))
+        if await body.fits_into_buffer():
+            return await self._convert_in_thread(sender, await body.read_all(limit), token)
+        async with self._large_reads.take(token, BUFFER_BYTES):
+            return await self._convert_in_thread(sender, await body.read_all(limit), token)
+
+    async def _convert_in_thread(self, sender: _Sender, body: bytes, token: str) -> _Message:
+        async with self._conversions.take(token, len(body)):
+            message: _Message = await deferToThread(partial(_convert, sender, body))
+            return message
 
     async def _check_key(self, check: CheckWebhook) -> None:
         """Check a webhook's key. Requests share a check, because a burst of reads would be refused."""
@@ -179,7 +208,14 @@ class Webhooks:
         waiting.append(answer)
         if len(waiting) == 1:
             Deferred.fromCoroutine(self._link.ask(check)).addBoth(finish)
-        await answer
+        try:
+            await answer
+        except (Refused, NoAnswer) as error:
+            # Anybody can crowd out the checks with wrong keys. The board checks a post's key anyway.
+            is_temporary = isinstance(error, NoAnswer) or error.refusal.retry_after is not None
+            if not is_temporary or token_id(check.key) not in self._known_keys:
+                raise
+        self._known_keys.add(token_id(check.key))
 
     def _remember(self, id_: str) -> bool:
         """Record a post's id, and return whether it is new."""

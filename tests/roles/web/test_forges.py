@@ -4,8 +4,9 @@ import json
 import re
 from random import Random
 from urllib.parse import urlencode
+from uuid import uuid4
 
-from twisted.internet.defer import maybeDeferred
+from twisted.internet.defer import Deferred, maybeDeferred
 
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Refusal
@@ -15,7 +16,7 @@ from bulletin.core.formatting.plain import plain_excerpt
 from bulletin.core.formatting.spans import spans
 from bulletin.core.limits import MIB
 from bulletin.core.operations.webhooks import CheckWebhook, PublishByWebhook
-from bulletin.roles.web import large_bodies, webhooks
+from bulletin.roles.web import webhook_turns, webhooks
 from bulletin.roles.web.body import BUFFER_BYTES
 from tests.roles.web.sample_deliveries import (
     COMMENT,
@@ -118,6 +119,17 @@ class ForgeTests(WebTestCase):
         ]
         self.assertEqual((responses, len(self.board.texts())), ([OK, IGNORED] * 2, 2))
 
+    def test_repetition_that_arrives_before_the_first_is_posted_is_ignored_too(self):
+        deliveries = [
+            forgejo_run(event, "failure") for event in ("action_run_failure", "workflow_run_failure")
+        ]
+        both = [
+            Connection(self.factory, "POST", PATH, headers, json.dumps(body).encode())
+            for headers, body in deliveries
+        ]
+        self.sockets.turn()
+        self.assertEqual([(each.status, each.body) for each in both], [OK, IGNORED])
+
     def test_only_a_forges_posts_ask_for_the_larger_burst(self):
         asked = []
         self.board.refuses = lambda request: (
@@ -138,26 +150,83 @@ class ForgeTests(WebTestCase):
         self.sockets.turn()
         self.assertEqual(([each.status for each in burst], len(checks)), ([200, 403] * 20, 2))
 
+    def test_webhook_that_has_worked_still_posts_while_checks_are_overloaded(self):
+        self.post_for(OPENED)
+        self.board.refuses = lambda request: isinstance(request, CheckWebhook) and Refusal(Code.OVERLOADED)
+        known, unknown = self.deliver(10_000), self.deliver(10_000, self.other_webhook())
+        self.pass_time(5)
+        self.assertEqual((known.status, unknown.status, len(self.board.texts())), (200, 503, 2))
+
+    def begin(self, size, path=PATH):
+        """Send the headers of a new delivery. Return its connection, and the body that is still to be sent."""
+        headers = {"X_GitHub_Delivery": uuid4().hex, "Content_Length": size}
+        return self.request(path, "POST", **OPENED[0], **headers), json.dumps(OPENED[1]).encode().ljust(size)
+
+    def deliver(self, size, path=PATH):
+        connection, body = self.begin(size, path)
+        connection.send(body)
+        self.sockets.turn()
+        return connection
+
+    def other_webhook(self, suffix="2"):
+        self.board.do("create_webhook", **self.owner, name="code", key=KEY + suffix)
+        return PATH + suffix
+
     def test_large_bodies_wait_for_a_place_and_hold_up_neither_small_ones_nor_other_webhooks(self):
-        self.patch(large_bodies, "WAITING_MAX", 2)
-        self.board.do("create_webhook", **self.owner, name="code", key=f"{KEY}2")
-        body = json.dumps(OPENED[1]).encode().ljust(MIB)
-
-        def begin(id_, path=PATH):
-            headers = {"X_GitHub_Delivery": str(id_), "Content_Length": len(body)}
-            return self.request(path, "POST", **OPENED[0], **headers)
-
-        slow = [begin(id_) for id_ in range(large_bodies.PLACES)]
-        waiting, refused, other = [begin("a"), begin("b")], begin("c"), begin("d", f"{PATH}2")
-        self.assertEqual([each.send(body) for each in waiting], [BUFFER_BYTES] * 2)
-        self.assertEqual(other.send(body), len(body))
-        self.assertEqual(self.send(OPENED, encode=lambda body: json.dumps(body).ljust(50_000)), OK)
-        self.assertEqual((refused.status, other.status), (503, 200))
+        self.patch(webhook_turns, "BACKLOG_BYTES_MAX", (webhooks.LARGE_READS_EACH + 2) * BUFFER_BYTES)
+        slow = [self.begin(MIB)[0] for _ in range(webhooks.LARGE_READS_EACH)]
+        waiting = [self.begin(MIB), self.begin(MIB)]
+        self.assertEqual([each.send(body) for each, body in waiting], [BUFFER_BYTES] * 2)
+        self.assertEqual((self.begin(MIB)[0].status, self.deliver(50_000).status), (503, 200))
+        path = self.other_webhook()
+        others = [self.begin(MIB, path), self.begin(MIB, path)]
+        self.assertEqual([each.send(body) for each, body in others], [MIB] * 2)
         slow[0].transport.loseConnection()
-        for each in waiting:
+        for each, body in waiting:
             each.send(body[BUFFER_BYTES:])
-            self.sockets.turn()
-            self.assertEqual((each.status, each.body), OK)
+        self.sockets.turn()
+        self.assertEqual([(each.status, each.body) for each, _ in waiting + others], [OK] * 4)
+
+    def test_all_webhooks_share_the_places_for_large_bodies_but_a_short_chunked_one_needs_none(self):
+        for number in range(webhooks.LARGE_READS_TOTAL):
+            self.begin(MIB, self.other_webhook(str(number)))
+        large, body = self.begin(MIB)
+        self.assertEqual(large.send(body), BUFFER_BYTES)
+        short = self.request(PATH, "POST", Transfer_Encoding="chunked")
+        short.send(b'e\r\n{"text": "oi"}\r\n0\r\n\r\n')
+        self.sockets.turn()
+        self.assertEqual((short.status, short.body), OK)
+
+    def test_many_senders_may_hang_up_while_they_wait(self):
+        connections = [self.begin(MIB)[0] for _ in range(200)]
+        for each in reversed(connections):
+            each.transport.loseConnection()
+        self.assertEqual(self.deliver(MIB).status, 200)
+
+    def test_slow_conversions_of_one_webhook_leave_threads_for_another(self):
+        threads, path = [], self.other_webhook()
+
+        def in_thread(function, *arguments):
+            threads.append(Deferred().addCallback(lambda _: function(*arguments)))
+            return threads[-1]
+
+        self.patch(webhooks, "deferToThread", in_thread)
+        burst, other = [self.deliver(10_000) for _ in range(20)], self.deliver(10_000, path)
+        self.assertEqual(len(threads), webhooks.CONVERSIONS_EACH + 1)
+        for each in threads:  # The list grows meanwhile.
+            each.callback(None)
+        self.sockets.turn()
+        self.assertEqual({each.status for each in (*burst, other)}, {200})
+
+    def test_burst_is_posted_whole_although_the_forge_hangs_up_and_others_pass_it(self):
+        path, count = self.other_webhook(), 3 * webhooks.FORGE_POSTS_EACH
+        for id_ in range(count):
+            headers, body = OPENED[0] | {"X-GitHub-Delivery": id_}, json.dumps(OPENED[1]).encode()
+            Connection(self.factory, "POST", PATH, headers, body).transport.loseConnection()
+        self.send(github("issues", action="closed", issue=TOPIC), path)
+        texts = self.board.texts(limit=100)
+        self.assertEqual(len(texts), count + 1)
+        self.assertLessEqual(["closed" in each for each in texts].index(True), webhooks.FORGE_POSTS_EACH)
 
     def test_refused_delivery_is_posted_once_when_it_is_redelivered_after_the_cause_is_gone(self):
         root = {"user": "root", "token": self.board.account("root"), "channel": "geral"}
