@@ -329,7 +329,7 @@ _NO: Final = Argument("no", "no", choice("no"), optional=True)
 _EVERYTHING: Final = Option(
     "everything", FLAG, N_("with --delete-recent: also their private messages and new channels")
 )
-_DELETION: Final = DELETE_RECENT, attrs.evolve(_EVERYTHING, needs="delete-recent")
+_DELETE_EVERYTHING: Final = attrs.evolve(_EVERYTHING, needs="delete-recent")
 _FILE_FORMAT: Final = (
     Option("columns", COLUMNS, N_("the headings, as in user=Login,status=Phase")),
     Option("ignore-columns", HEADINGS, N_("the columns that don't say who is meant")),
@@ -380,13 +380,13 @@ _SUBCOMMANDS: Final[tuple[Command, ...]] = (
         Argument(
             N_("TIME"), "seconds", OptionType(lambda text: None if text == "no" else parse_duration(text))
         ),
-        options=(attrs.evolve(DELETE_RECENT, needs="seconds"), _DELETION[1]),
+        options=(attrs.evolve(DELETE_RECENT, needs="seconds"), _DELETE_EVERYTHING),
     ),
     _declare(
         "remove",
         _remove,
         N_("end the user's logins and roles, revoke their webhooks, and reserve the name"),
-        options=(KEEP_WEBHOOKS, KEEP_INVITATIONS, *_DELETION, YES),
+        options=(KEEP_WEBHOOKS, KEEP_INVITATIONS, DELETE_RECENT, _DELETE_EVERYTHING, YES),
     ),
     _declare(
         "restore",

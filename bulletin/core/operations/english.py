@@ -30,8 +30,11 @@ SETTINGS: Final = ENGLISH_NAMES | english_keys(ChannelSettings) | english_keys(A
 
 _REQUEST_FIELDS: Final = [field for each in OPERATIONS_BY_NAME.values() for _, field in each.fields]
 _TOKEN_FIELDS: Final = english_keys(OwnLogin)
-_NESTED: Final = frozenset({"recibo", "enquete", "post", "quoted", "question"})
-"""The fields whose value is an object. Any other map has users' names or texts as keys."""
+_TRANSLATED_OBJECTS: Final = frozenset({"recibo", "enquete", "post", "quoted", "question"})
+"""The fields whose value is an object that needs English names added.
+
+Other maps are left alone, because their keys may be users' names or texts.
+"""
 
 VALUES: Final[dict[str, Mapping[str, str]]] = {
     **{name: rule.values.english for name, rule in RULES.items() if rule.values.english},
@@ -101,7 +104,7 @@ def with_english_names(fields: Mapping[str, Any]) -> dict[str, Any]:
     result = dict(fields)
     for name, raw in fields.items():
         if isinstance(raw, dict):
-            if name in _NESTED:
+            if name in _TRANSLATED_OBJECTS:
                 result[name] = with_english_names(raw)
             elif name == "settings":
                 result[name] = english_settings(raw)

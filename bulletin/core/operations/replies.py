@@ -128,7 +128,7 @@ class Reply:
 
 
 RESULTS: Final[dict[str, type[Reply]]] = {}
-"""Maps each operation's name to the class of its result. :mod:`bulletin.core.operations.basics` fills it in."""
+"""Maps each operation's name to the class of its result. The decorator ``operation`` fills it in."""
 
 
 @value
