@@ -88,7 +88,7 @@ def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> S
 
 
 def _select(query: ChannelQuery, selection: Selection, limit: int) -> SearchQuery:
-    return SearchQuery("", query.channel, frozenset(), "", None, limit, selection=selection)
+    return SearchQuery.of(selection, limit, channel=query.channel)
 
 
 @resolves(CheckMentions, Askers.CHANNEL_READERS)
