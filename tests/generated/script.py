@@ -144,6 +144,9 @@ def later(board):
     board.do("ana", "later")
     board.do("ana", "unschedule", number=number)
     board.do("bia", "saved")
+    board.do(
+        "ana", "send_scheduled", number=board.do("ana", "schedule", **reply, keep_waiting=True)["number"]
+    )
 
 
 @scene
@@ -331,6 +334,7 @@ def spaces(board):
     board.do("bia", "create_space", space="cedida", owners=["ana"])
     board.do("bia", "create_link", kind="join", space="cedida", key=key("heir"))
     board.do("bia", "set_roles", space="cedida", remove=["bia"])
+    board.do("root", "set_roles", space="cedida", owners=["bia"], remove=["ana"], keep_links=True)
 
 
 @scene

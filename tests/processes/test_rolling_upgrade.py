@@ -45,6 +45,9 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 LOG_ADDITIONS = {
     **dict.fromkeys(("119", "119.people", "119.removes"), "`SetHandle` needs level 27"),
     "6.kept_guests": "`SetSetting` needs level 27 for it",
+    "29.keeps_links": "`SetRoles` needs level 27 for it",
+    "110.keeps_waiting": "`SchedulePost` needs level 27 for it",
+    **dict.fromkeys(("116.number", "117.number"), "`SavePost` needs level 27 for it"),
 }
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
