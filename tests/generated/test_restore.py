@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.permissions import has_owner, is_managed_by_everybody
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.model import post_key
 from bulletin.core.board.settings import (
     AUDIT_LOG,
     BLOCKED,
@@ -19,6 +20,8 @@ from bulletin.core.board.settings import (
     KEEP_POSTS,
     LINKED_IDENTITY,
     PASSWORD as VERIFIER,
+    POLL_CLOSED,
+    POLL_LOCKED,
     ROLE,
     TOKEN,
     TRASHED,
@@ -279,6 +282,30 @@ class ChannelTests(RestoreCase):
         restored = self.restore()
         self.assertEqual([*restored.texts()], [("forum", POLL)])
         self.assert_kept(restored, expired_posts=2, retention=["forum"])
+
+    def test_closed_poll_stays_closed_and_locked_unless_its_channel_is_brought_back(self):
+        self.back_up()
+        self.do("ana", "close_poll", channel="forum", seq=POLL)
+        newer = self.do("bia", "poll", channel="forum", question="Quando?", options=["hoje", "nunca"])["seq"]
+        self.do("ana", "close_poll", channel="forum", seq=newer)
+        restored = self.restore()
+        self.assert_kept(restored, closed_polls=["forum"])
+        for setting in POLL_CLOSED, POLL_LOCKED:
+            self.assertEqual([*restored.settings.by_subject(setting)], [post_key("forum", POLL)])
+        self.assertEqual([*self.bring_back("forum").settings.by_subject(POLL_CLOSED)], [])
+
+    def test_link_that_was_handed_over_does_not_return_to_its_creator(self):
+        self.create_space("turma", "bia")
+        self.set("ana", "papel", "dono", channel="turma", which="bia")
+        self.do("bia", "create_link", kind="join", space="turma", key=key("handover"))
+        self.back_up()
+        self.do("ana", "set_roles", space="turma", remove=["bia"], keep_links=True)
+        for restored in self.restore(), self.bring_back("bia"):
+            links = restored.settings.get_all(JOIN_LINK, "turma").values()
+            self.assertEqual([link.creator for link in links], ["ana"])
+        # The restore undoes this heir's promotion, so the link ends.
+        self.do("ana", "set_roles", space="turma", owners=["caio"], remove=["ana"])
+        self.assertEqual(self.restore().settings.get_all(JOIN_LINK, "turma"), {})
 
     def test_closed_report_does_not_return_its_copy_of_the_post(self):
         self.do("bia", "report", channel="forum", seq=ANSWER)

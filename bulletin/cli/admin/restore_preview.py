@@ -31,6 +31,7 @@ _LABELS: Final = {
     Kept.EXPIRED_POSTS: N_("Expired posts"),
     Kept.DELETED_GROUPS: N_("Deleted group conversations"),
     Kept.CLOSED_REPORTS: N_("Closed reports"),
+    Kept.CLOSED_POLLS: N_("Closed polls"),
     Kept.SETTINGS: N_("Other settings"),
 }
 """The kinds that are shown with their number and some names. `_describe_tasks` lists the others in full."""

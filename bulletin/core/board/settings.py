@@ -879,10 +879,10 @@ POLL: Final = declare("enquete", Scope.POST, Key.NONE, record(StoredPoll),
     merge=Merge.BACKUP, personal=[])
 
 POLL_CLOSED: Final = declare("enquete_encerrada", Scope.POST, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BY_STEP)
 
 POLL_LOCKED: Final = declare("enquete_travada poll_locked", Scope.POST, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BACKUP,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, merge=Merge.BY_STEP,
     first_level=27)
 """Marks a closed poll that its author can't reopen, because the channel's staff have closed it."""
 

@@ -30,6 +30,7 @@ class Kept(StrEnum):
     EXPIRED_POSTS = auto()
     DELETED_GROUPS = auto()
     CLOSED_REPORTS = auto()
+    CLOSED_POLLS = auto()
     SETTINGS = auto()
     TRASHED = auto()
     LOCKED = auto()

@@ -43,6 +43,9 @@ from bulletin.core.board.settings import (
     LEFTOVERS,
     OWNER_ERASED,
     PASSWORD,
+    POLL,
+    POLL_CLOSED,
+    POLL_LOCKED,
     PRIVATE,
     REPORT,
     ROLE,
@@ -118,6 +121,7 @@ class _Merger:
         self._lock_changed_passwords(erased, random_verifier)
         self._revoke_dependent_access()
         self._close_reports()
+        self._close_polls()
         self._delete_groups(groups)
         self._purge_expired_posts()
         for post in self._later.changed_posts:
@@ -352,6 +356,22 @@ class _Merger:
                     settings.set(setting, report.queue, report.key, None)
                     release_held_files(self._board, [report.post])
                     self._report.add(Kept.CLOSED_REPORTS)
+
+    def _close_polls(self) -> None:
+        """Close and lock the polls that the later board has closed or locked.
+
+        After an earlier restore, a post's number may mean another poll there. Closing that one loses nothing.
+        """
+        settings, later = self._settings, self._later.settings
+        for post in sorted(later.by_subject(POLL_CLOSED)):
+            channel, _ = split_post_key(post)
+            if settings.get(POLL, post) is None or not self._scope.compares_channel(channel):
+                continue
+            if not settings.get(POLL_CLOSED, post):
+                settings.set(POLL_CLOSED, post, "", True)
+                self._report.add(Kept.CLOSED_POLLS, self._public_name(channel))
+            if later.get(POLL_LOCKED, post):
+                settings.set(POLL_LOCKED, post, "", True)
 
     def _purge_expired_posts(self) -> None:
         scope = self._scope
