@@ -69,9 +69,16 @@ class SetupTests(SchoolCase):
         self.check_screen(self.head, "setup-with-accounts")
         click(self.head, "#remove-accounts", "#setup > button")
         self.head.wait_for_channels()
+        self.assertEqual(self.write("root", "settings")["settings"]["adesao"], False)  # It has two channels.
         with self.assertRaises(HTTPError) as refused:
             self.write("eva", "publish", channel="avisos", message="oi")
         refused.exception.close()
+
+    def test_a_new_team_joins_its_channels_and_everybody_is_in_the_first(self):
+        self.fill_in("equipe")
+        click(self.head, "#setup > button")
+        self.head.find("#browse-open")
+        self.assertEqual(self.write("root", "settings")["settings"]["para_todos"], ["geral"])
 
     def test_an_open_board_keeps_its_webhooks_and_is_promised_no_guests(self):
         self.fill_in("equipe")

@@ -4,7 +4,16 @@ from unittest.mock import AsyncMock
 
 from bulletin.cli import command_job, foreground_job
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.core.board.settings import GUEST, INVITE_ONLY, KEEP_DAYS, KEEP_POSTS, POLICY, PRIVATE, ROLE
+from bulletin.core.board.settings import (
+    GUEST,
+    INVITE_ONLY,
+    JOINING_USED,
+    KEEP_DAYS,
+    KEEP_POSTS,
+    POLICY,
+    PRIVATE,
+    ROLE,
+)
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.consequences import PreviewChange
 from tests.cli.conversation_case import ConversationTestCase
@@ -86,6 +95,14 @@ class CommandTests(ConversationTestCase):
         self.assertEqual(("caio" in warnings, "bia" in warnings), (True, False))
         self.assertEqual(self.roster(), {"ana", "bia"})
         self.assertIn("bia", self.change("public", status=1))
+
+    def test_terminal_is_told_who_has_joined_and_will_stay(self):
+        self.board.configure(POLICY, INVITE_ONLY)
+        self.board.configure(JOINING_USED, True)
+        self.board.settings.set(ROLE, "geral", "bia", "membro")
+        self.set_terminal(answer=False)
+        self.assertIn("bia", self.change("private", status=1))
+        self.assertIsNone(self.stored(PRIVATE))
 
     def test_terminal_is_asked_before_guests_are_dropped(self):
         add_guests(self.board, "bia")

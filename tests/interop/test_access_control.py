@@ -16,6 +16,7 @@ PUBLIC_OPERATIONS = {
     "settings",
     "users",
     "channels",
+    "public_channels",
     "about",
     "sso",
     "people",
@@ -282,7 +283,7 @@ class AccessControlTests(BoardTestCase):
         reply = self.call(operation, **fields)
         self.assertNotIn(TEXT, str(reply))
         if reply["status"] == "erro":
-            self.assertIn(reply["erro"], ACCESS_ERRORS)
+            self.assertIn(reply["erro"], ACCESS_ERRORS, (operation, reply))
         elif operation == "home":  # it ignores `user`, and answers for the token's owner
             self.assertEqual((fields["token"], reply["channels"]), (self.tokens[self.caio], []))
         elif operation in ("later", "saved"):  # so do these
