@@ -322,6 +322,6 @@ class CommunityOperations(ABC):
 async def fetch_people_pages(board: CommunityOperations) -> list[replies.People]:
     """Return the pages that list all users, with the fields that `Board.people` leaves out."""
     return await fetch_pages(
-        lambda after: board.ask(requests.ListPeople(_LEVEL, board.user, after=after)),
+        lambda after: board.ask(requests.ListPeople(_LEVEL, board.user, after=after or None)),
         lambda page: page.people,
     )
