@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { load, message as privateMessage, newStore, post, reply } from './page.js';
+import { load, message as privateMessage, newStorage, newStore, post, reply } from './page.js';
 
 const {
   LIST, Mentions, NextUnread, Posts, THREADS_PER_USER_MAX, ThreadLines, findTeachersIn, hue, namesUser, rows,
@@ -190,6 +190,22 @@ test("replies in a thread that the reader doesn't follow count only in its line"
   assert.equal(store.unread.count(NAME), 2);
   store.levels.set(NAME.slice(1), 'tudo');
   assert.equal(store.unread.count(NAME), 5);
+});
+
+test('a reply that was marked as unread counts, here or on another device, and after a reload', () => {
+  const settings = { finalidade: 'equipe' };
+  for (const mark of [
+    ({ unread }) => unread.markThreadUnread(NAME, reply(2, 1), 1),
+    (store) => store.apply({ event: 'read', conversation: NAME.slice(1), generation: 1, seq: 1 }),
+  ]) {
+    const storage = newStorage();
+    mark(newStore(2, { settings, storage, state: { read: 2 } }));
+    const { unread } = newStore(2, { settings, storage, state: { read: 1, generation: 1, replies: [2, 2] } });
+    assert.equal(unread.count(NAME), 1);
+    unread.seeChannel(NAME, 2, []);
+    unread.apply({ event: 'post', post: reply(3, 1), attention: 0 });
+    assert.equal(unread.count(NAME), 0);
+  }
 });
 
 test("Home lists a muted channel's mentions by name, but not its @all", () => {

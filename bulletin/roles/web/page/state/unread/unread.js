@@ -42,8 +42,8 @@ export class Unread {
   #liveRoots = new Map();
   /** The thread whose position is moving past loaded posts only, so that the board need not count. */
   #readInFull = '';
-  /** @type {Map<string, number>} In each team's channel, the post that was last marked as unread here. */
-  #markedPosts = new Map();
+  /** @type {Map<string, number>} In each team's channel, the post that was last marked as unread. */
+  #markedPosts;
 
   /**
    * @param {import('../store.js').Store} store
@@ -51,6 +51,7 @@ export class Unread {
    */
   constructor(store, storage) {
     this.store = store;
+    this.#markedPosts = new Map(JSON.parse(storage.get(`marked/${store.user}`) ?? '[]'));
     this.positions = new Positions(store.user, storage, (...change) => this.#moved(...change));
   }
 
@@ -331,9 +332,19 @@ export class Unread {
       .map((each) => placeKey(name, each))
       .filter((key) => positions.seq(key) >= post.seq);
     positions.merge(covering.map((key) => [key, [positions.get(key)[0] + 1, post.seq - 1, false]]));
-    this.#markedPosts.set(name, post.seq);
+    this.#rememberMark(name, post.seq);
     this.#put(post);
     this.store.signal({ event: 'unread', name });
+  }
+
+  /**
+   * The board stores a mark only as a lower position, which doesn't say that a reply there should count.
+   * @param {string} name
+   * @param {number} seq
+   */
+  #rememberMark(name, seq) {
+    this.#markedPosts.set(name, seq);
+    this.store.storage.set(`marked/${this.store.user}`, JSON.stringify([...this.#markedPosts]));
   }
 
   /** @type {(key: string, before: number, hasNewGeneration?: boolean) => void} */
@@ -341,6 +352,7 @@ export class Unread {
     const { name, root } = parsePlace(key);
     const seq = this.positions.seq(key);
     const hasFallen = seq < before;
+    if (hasFallen && hasNewGeneration && !root && this.store.foldsReplies(name)) this.#rememberMark(name, seq + 1);
     this.#prune(name);
     const mayCoverOthers = root && key !== this.#readInFull;
     if (mayCoverOthers && !this.#pruneRange(name, Math.max(root, before + 1), seq)) return this.#recount();
