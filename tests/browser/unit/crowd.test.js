@@ -32,6 +32,13 @@ test('announcements, private messages, other boards and an offline page need no 
   assert.equal(check.count(NAME, '@all'), null);
 });
 
+test('a poll gets a warning above twenty people', async (t) => {
+  const counts = [20, 21];
+  fakeBoard(t, { check_mentions: () => ({ all_count: counts.shift() }) });
+  assert.equal(await newCheck().warning(NAME, '@all'), '');
+  assert.match(await newCheck().warning(NAME, '@all'), /21/);
+});
+
 test('twenty people need no question', () => {
   let isSent = false;
   newCheck().confirm(NAME, 20, () => (isSent = true));

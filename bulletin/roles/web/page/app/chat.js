@@ -374,7 +374,8 @@ export class Chat {
   #createPoll() {
     const { conversation, outbox, user } = this;
     const fields = { user, channel: conversation.name.slice(1), reply: conversation.chain?.root?.seq ?? conversation.chain?.seq, secret: outbox.secret };
-    createPoll(fields, () => outbox.newId(), () => conversation.open && (conversation instanceof Overview ? this.threads : conversation).toNewest(false));
+    createPoll(fields, () => outbox.newId(), () => conversation.open && (conversation instanceof Overview ? this.threads : conversation).toNewest(false),
+      (text) => this.composer.crowd.warning(conversation.name, text));
   }
 
   /** The change has left the outbox, but its event may take a second. */

@@ -47,6 +47,16 @@ export class CrowdCheck {
   }
 
   /**
+   * Returns a warning for a dialog, which can't show a second question; or '' if the text needs none.
+   * @param {string} name
+   * @param {string} text
+   */
+  async warning(name, text) {
+    const count = (await this.count(name, text)) ?? 0;
+    return count > UNASKED_PEOPLE_MAX ? say('crowdWarning', { count }) : '';
+  }
+
+  /**
    * Calls `proceed`, at once or after a question.
    * @param {string} name
    * @param {number} count

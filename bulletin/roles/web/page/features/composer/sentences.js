@@ -10,6 +10,7 @@ export const say = sentenceTable({
   answering: 'Replying to',
   crowdQuestion: 'Notify {count} people?',
   crowdHelp: 'This post mentions everybody in {name}. To reach fewer people, mention them by name.',
+  crowdWarning: 'This will notify {count} people. Send it again to confirm.',
   crowdSend: 'Notify everybody',
   editCancelled: 'Edit cancelled',
   editEnded: 'Edit finished',

@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog that posts a poll.
 
-import { write } from '../../api/ask.js';
+import { Refused, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { OPTIONS_MAX, OPTIONS_MIN } from '../../basics/limits.js';
 import { question } from '../../widgets/question.js';
@@ -11,8 +11,9 @@ import { say } from './sentences.js';
  * @param {{user: string, channel: string, reply?: number}} fields Who posts the poll, and where.
  * @param {() => string} newId
  * @param {() => void} posted
+ * @param {(text: string) => Promise<string>} warnOfCrowd Returns a warning if the text mentions too many people.
  */
-export function createPoll(fields, newId, posted) {
+export function createPoll(fields, newId, posted, warnOfCrowd) {
   const text = element('input', { required: true, dir: 'auto', autocomplete: 'off' });
   const multiple = element('input', { type: 'checkbox' });
   const list = element('fieldset', { className: 'poll-options' }, element('legend', {}, say('options')));
@@ -36,7 +37,12 @@ export function createPoll(fields, newId, posted) {
     };
   }
   const attempt = { content: '', id: '' };
+  let wasWarned = false;
   const send = async () => {
+    const warning = wasWarned ? '' : await warnOfCrowd(text.value);
+    wasWarned ||= Boolean(warning);
+    if (warning) throw new Refused({ description: warning });
+    if (!text.isConnected) return; // the dialog was cancelled during the count
     const poll = { question: text.value, options: inputs.map((input) => input.value.trim()).filter(Boolean), multiple: multiple.checked };
     // The first attempt may have succeeded without an answer, so the same poll keeps its id.
     if (attempt.content !== JSON.stringify(poll)) Object.assign(attempt, { content: JSON.stringify(poll), id: newId() });
