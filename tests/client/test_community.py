@@ -67,6 +67,11 @@ class GroupTests(SynchronousTestCase):
         self.assertEqual((await bia.files("geral")).posts, ())
         report = await bia.check_mentions("geral", "@ana @all @caio")
         self.assertEqual(report, MentionReport(("ana",), (), ("caio",), all_denied=True))
+        await ana.set_handle("@monitoria", ["ana"])
+        self.assertEqual((await bia.check_mentions("geral", "@monitoria")).reached, ("ana",))
+        await ana.set_handle("monitoria", [])
+        self.assertEqual((await bia.check_mentions("geral", "@monitoria")).empty_handles, ("monitoria",))
+        self.failureResultOf(ana.set_handle("monitoria", "ana"), TypeError)
 
         await ana.set_announcements("geral")
         refused = self.failureResultOf(bia.publish("geral", "oi"), Refused).value

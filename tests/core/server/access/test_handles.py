@@ -2,8 +2,14 @@
 
 from unittest import mock
 
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.attention import FOR_USER, NOTIFIES
 from bulletin.core.errors import Reason
+from bulletin.core.levels import SERVED_LEVEL
 from tests.core.server.access.joining_case import HERE, JoiningCase
+from tests.generated.board import CheckedBoard, Request
+from tests.generated.script import founding
 
 HOOK_KEY = "bib_" + "k" * 32
 
@@ -27,6 +33,19 @@ class HandleCase(JoiningCase):
 
     def check(self, text, user="bia"):
         return self.do(user, "check_mentions", **HERE, text=text)
+
+    def events(self, user, action):
+        """Return the events that an action causes for a user."""
+        cursor = self.do("bia", "changes")["cursor"]
+        action()
+        reply = self.done("changes", cursor=cursor, listeners=self.tokens[user], attention=True)
+        return [event for each in reply["deliveries"] for event in each["events"]]
+
+    def export(self, user):
+        pages = [self.operate("user_data", which=user)]
+        while cursor := pages[-1].get("cursor"):
+            pages.append(self.operate("user_data", which=user, cursor=cursor))
+        return pages
 
     def log(self):
         entries = self.do("root", "settings", log=True)["settings"]["registro"]
@@ -81,6 +100,13 @@ class ChangeTests(HandleCase):
         self.do("root", "set", setting="banido", which="caio", value=None)
         self.assertEqual(self.people(), ["ana"])
 
+    def test_export_names_a_persons_handles_and_erasure_removes_her_from_them(self):
+        self.assertEqual(["oncall" in str(self.export(user)) for user in ("caio", "bia")], [True, False])
+        while self.operate("erase_user", which="caio").get("more"):
+            pass
+        self.assertEqual(self.people(), ["ana"])
+        self.expect("usuario_inexistente", "bia", "set_handle", name="oncall", members=["caio"])
+
     def test_limits(self):
         crowd = [f"u{number}" for number in range(101)]
         self.expect(Reason.HANDLE_TOO_LARGE.word, "root", "set_handle", name="oncall", members=crowd)
@@ -97,6 +123,17 @@ class ReachTests(HandleCase):
         self.assertEqual([self.unread(user) for user in ("ana", "root")], [(1, [seq]), (0, [])])
         states = self.do("ana", "unread", final=True, named=True)["conversations"]
         self.assertEqual([each["named"] for each in states if each["name"] == "project"], [[seq]])
+
+    def test_mention_notifies_unless_the_channel_is_muted(self):
+        def flags():
+            events = self.events("ana", lambda: self.say("@oncall"))
+            by_kind = {each["event"]: each["attention"] for each in events if "attention" in each}
+            return by_kind.get("attention", by_kind["post"])
+
+        self.assertEqual(flags(), FOR_USER | NOTIFIES)
+        self.enter("ana")
+        self.choose("ana", "nada")
+        self.assertEqual(flags(), FOR_USER)
 
     def test_only_readers_of_the_channel_are_added(self):
         self.add("bia", "ana")
@@ -160,6 +197,11 @@ class GuestTests(HandleCase):
         unnamed = self.ask("set_handle", token=self.tokens["gil"], name="caio")
         self.assertEqual(unnamed["motivo"], Reason.NOT_FOR_GUESTS.word)
 
+    def test_only_members_get_an_event_with_a_new_handle(self):
+        for user, name, is_told in ("bia", "design", True), ("gil", "merger", False):
+            events = self.events(user, lambda name=name: self.put("root", name=name))
+            self.assertEqual(name in str(events), is_told)
+
     def test_handle_without_readers_looks_like_any_unknown_word(self):
         self.change("bia", "privado", keep_guests=["gil"])
         for text in ("@oncall @missing", "@OnCall @ana", "@missing @oncall"):
@@ -174,3 +216,13 @@ class GuestTests(HandleCase):
         self.say("@oncall")
         self.say("@oncall", "ana", channel="salaries")
         self.assertEqual((self.mentions(), self.mentions("salaries")), (["gil"], []))
+
+
+class HeldUpgradeTests(SynchronousTestCase):
+    def test_handles_are_refused_and_hidden(self):
+        board = CheckedBoard(level=SERVED_LEVEL)
+        founding(board)
+        for operation in "set_handle", "handle":
+            [answer] = board.send(Request("root", operation, {"name": "oncall"}))
+            self.assertEqual(answer.get("motivo"), Reason.UPGRADE_PENDING.word, answer)
+        self.assertNotIn("mencoes_coletivas", board.do("root", "settings")["settings"])
