@@ -164,7 +164,11 @@ class LaterTests(BrowserCase):
         ana.find(f"{WAITING} [name=edit]").click()
         ana.find("#question textarea").send_keys(", late")
         self.check_screen(ana, "edit-scheduled")
+        ana.confirm()
+        ana.expect_text(PROBLEM).to_contain("past")  # With its old time, it would not resume.
+        ana.find("#question [name=inAnHour]").click()
         self.confirm(ana)
+        ana.wait_until_gone(f"{WAITING} .error")
         ana.expect_text(f"{WAITING} .waiting-text").to_equal("Here it is, late")
         for action, left in (("send", 1), ("cancel", 0)):
             ana.find(f"{WAITING} [name={action}]").click()
@@ -187,6 +191,12 @@ class LaterTests(BrowserCase):
         ana.send_posts("/remind is a command")
         ana.find("#post-as-text").click()
         ana.expect(ana.post_texts).to_equal(["The report is due on Friday", "/remind is a command"])
+        ana.send_posts("/later 8:00 pm Dinner")
+        ana.expect_text("#question").to_contain("at once")
+        ana.press(Keys.ENTER)  # A second Enter must not post it.
+        ana.wait_until_gone("#question")
+        ana.expect_value("#text").to_equal("/later 8:00 pm Dinner")
+        ana.find("#text").clear()
 
         self.act("bia", "channel", channel="ajuda", threads=True)
         self.act("bia", "set", channel="ajuda", setting="anonimas", value=True)
@@ -284,7 +294,7 @@ class LaterTests(BrowserCase):
         ana.expect_text(f"{WAITING} .preview").to_contain("The key is under the mat")
         self.check_screen(ana, "scheduled-reminder")
         self.act("bia", "set", channel="ajuda", setting="arquivado", value=None)
-        ana.find(f"{WAITING} [name=edit]").click()
+        ana.find(f"{WAITING}:not(:has(.preview)) [name=edit]").click()  # It returns with the channel.
         self.confirm(ana)
         [weekly] = (entry for entry in self.scheduled() if entry.get("weekly"))
         self.assertFalse(weekly.get("stopped"))
@@ -378,6 +388,60 @@ class LaterTests(BrowserCase):
             [post["seq"] for post in self.act("ana", "unanswered", channel="ajuda")["messages"]], [1]
         )
 
+    def edit_new_entry(self, person, **entry):
+        """Schedule a post or a reminder, press its Edit in the open list, and return its number."""
+        operation = "remind" if "seq" in entry else "schedule"
+        fields = {"channel": "geral", "at": time.time() + 9000} | entry
+        number = self.act("ana", operation, **fields)["number"]
+        person.find(f"[name=edit][aria-describedby=scheduled-{number}]").click()
+        return number
+
+    def test_a_change_in_the_list_holds_although_the_post_has_changed_or_gone_out(self):
+        ana = self.ana()
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "salaries.txt")
+        file.write_text("The wrong file")
+        ana.find_all("#files")[0].send_keys(str(file))
+        ana.find("#text").send_keys("The agenda")
+        ana.find("#send-later").click()
+        self.confirm(ana)
+        self.go(ana, "#@")
+        ana.find("#home button.scheduled").click()
+
+        def delete_sent_post():
+            ana.confirm()
+            ana.expect_text("#question h2").to_equal("Already sent")
+            self.confirm(ana)
+            self.assertTrue(self.act("ana", "history", channel="geral")["messages"][-1].get("deleted"))
+
+        ana.find(f"{WAITING} [name=edit]").click()
+        ana.find("#question [name=file]").click()
+        self.act("ana", "send_scheduled", number=self.scheduled()[0]["number"])
+        delete_sent_post()
+
+        number = self.edit_new_entry(ana, message="Not before Monday")
+        ana.find("#question [name=monday]").click()
+        self.act("ana", "send_scheduled", number=number)
+        delete_sent_post()
+
+        number = self.edit_new_entry(ana, seq=1, message="Write it")
+        [(_, text)] = self.reminders()
+        ana.find("#question [name=monday]").click()
+        self.act("ana", "send_scheduled", number=number)
+        self.confirm(ana)
+        [(monday, again)] = self.reminders()
+        self.assertEqual((datetime.fromtimestamp(monday, ZoneInfo(ZONE)).weekday(), again), (0, text))
+
+        number = self.edit_new_entry(ana, message="At three", reply=1)
+        ana.find("#question [name=monday]").click()
+        self.act("ana", "reschedule", number=number, message="At four")  # on another device
+        self.confirm(ana)
+        self.assertIn((monday, "At four"), self.reminders())
+
+        self.act("bia", "set", channel="geral", setting="arquivado", value=True)
+        ana.expect_text(f"{WAITING} .delay:not(:empty)").to_contain("archived")
+        ana.find(f"{WAITING} [name=thread]").click()
+        ana.find("#chain")
+
     def test_leaving_a_group_warns_of_its_waiting_posts(self):
         self.page.write("login", user="caio", password=PASSWORD)
         group = self.act("ana", "group", members=["bia", "caio"])["channel"]
@@ -389,6 +453,10 @@ class LaterTests(BrowserCase):
         ana.find("#group-leave").click()
         ana.expect_text("#unsent-posts").to_contain("1 scheduled post ")
         self.check_screen(ana, "leave-with-scheduled")
+        self.confirm(ana)
+        ana.open("/#@")
+        ana.find("#home button.scheduled").click()
+        ana.expect_text(f"{WAITING}:has([name=copy]) .delay").to_contain("will not be sent")
 
     def test_only_its_author_closes_and_reopens_a_poll(self):
         for user in ("bia", "ana"):

@@ -6,8 +6,8 @@ import test from 'node:test';
 import { UNAVAILABLE, fakeBoard, range } from './board.js';
 import { load, newStore } from './page.js';
 
-const { SavedPosts, readLater, reminderOf, restoring, splitReminder } =
-  await load('features/later/saved-posts', 'features/later/saving', 'state/later');
+const { SavedPosts, findRecurred, readLater, reminderOf, restoring, splitReminder } =
+  await load('features/later/saved-posts', 'features/later/saving', 'features/later/sent', 'state/later');
 
 const channel = 'Área 1';
 const item = (seq) => ({ channel, seq, number: 10 * seq });
@@ -77,4 +77,17 @@ test('only the last line of a post’s reminder is its link', () => {
     [item(1), 'It has lost its link', 'It has lost its link'],
     [undefined, 'See #b/2', 'See #b/2'],
   ]) assert.equal(splitReminder({ about, message }).note, note);
+});
+
+test('a dialog finds the post that its weekly entry has sent meanwhile, but not last week’s', async (t) => {
+  const store = newStore(2);
+  const entry = { number: 5, channel, message: 'Stand-up', at: 60, weekly: true };
+  const post = (seq, recebido) =>
+    ({ type: 'channel', channel, user: store.user, message: entry.message, clock: 5 + seq, seq, recebido });
+  const board = fakeBoard(t, { history: { messages: [post(1, 0)] } });
+  assert.equal(await findRecurred(store, entry), undefined);
+  await board.pass(61);
+  assert.equal(await findRecurred(store, entry), undefined);
+  board.answers.history = { messages: [post(1, 0), post(2, 60)] };
+  assert.equal((await findRecurred(store, entry)).seq, 2);
 });

@@ -34,7 +34,9 @@ import { say as sayOfChanges } from './sentences.js';
 import { strandedDraft } from './stranded-draft.js';
 import { isInCodeBlock } from './suggestions.js';
 
-const REMIND_COMMAND = /^\s*\/remind(\s|$)/i;
+// Somebody who types one of these commands doesn't want the text to be posted at once.
+const REMIND_COMMAND = /^\s*\/(remind|lembrar)(\s|$)/i;
+const LATER_COMMAND = /^\s*\/(later|weekly|schedule|depois|semanal)(\s|$)/i;
 
 export class Composer {
   /**
@@ -345,9 +347,11 @@ export class Composer {
     if (root?.anonymous && !this.board.ready) return; // only the user's settings say whose it is
     this.chainLoaded();
     const { title, text } = this.drafts.get(this.draft);
-    const isCommand = REMIND_COMMAND.test(title || text);
-    if (isCommand) this.#askForTime(this.draft, isCommand, isForLater);
-    else this.#checkCrowd((place) => (isForLater ? this.#askForTime(place, false, true) : this.#sendDraft(place)));
+    const post = () =>
+      this.#checkCrowd((place) => (isForLater ? this.#openLater('askToSchedule') : this.#sendDraft(place)));
+    if (REMIND_COMMAND.test(title || text)) this.#openLater('askAboutRemindCommand', post);
+    else if (LATER_COMMAND.test(title || text) && !isForLater) this.#openLater('askAboutLaterCommand', post);
+    else post();
   }
 
   /** Returns a promise of how many people the open draft's @all reaches, or null if that needs no question. */
@@ -368,17 +372,15 @@ export class Composer {
     if (place === this.draft) this.crowd.confirm(name, count, () => place === this.draft && proceed(place));
   }
 
-  async #askForTime(place, isCommand, isForLater) {
-    const { board, drafts } = this;
+  /** Opens a dialog of `later/draft.js` for the open draft. A typed command can be posted as text instead. */
+  async #openLater(dialog, postAsText) {
+    const { board, drafts, draft: place } = this;
     const draft = drafts.get(place);
     if (!(draft.title + draft.text).trim() && !draft.files.length) return;
     const cleared = () => draft.title && place === this.draft && this.ask.reset();
     const source = { board, drafts, place, root: this.chainRoot(), cleared };
     const dialogs = await orOfferReload(import('../later/draft.js'));
-    const schedule = () => dialogs.askToSchedule(source);
-    if (!dialogs || place !== this.draft) return;
-    if (isCommand) dialogs.askAboutRemindCommand(source, isForLater ? schedule : () => this.#sendDraft(place));
-    else schedule();
+    if (place === this.draft) dialogs?.[dialog](source, () => place === this.draft && postAsText());
   }
 
   #sendDraft(place) {

@@ -73,11 +73,7 @@ export function askToSchedule(source) {
  */
 export function askAboutRemindCommand(source, postAsText) {
   const { board, board: { user }, drafts, place } = source;
-  if (!board.proven) {
-    const help = say('needsPassword');
-    const send = () => closeAnd(postAsText);
-    return question({ title: say('textQuestion'), help, button: say('postAsText'), send, focusesCancel: true });
-  }
+  if (!board.proven) return askToPostAsText(say('needsPassword'), postAsText);
   const draft = drafts.get(place);
   const typed = `${draft.title}\n${draft.text}`.trim();
   const text = textField(typed.replace(/^\S+\s*(me\s+)?(to\s+)?/i, ''));
@@ -95,6 +91,15 @@ export function askAboutRemindCommand(source, postAsText) {
   question({ title: sayCommon('remind'), help: say('remindHelp'), details: [text.node, time.node, asText],
     button: sayCommon('remind'), send });
 }
+
+/** @type {(source: Source, postAsText: () => void) => void} Only the terminal's chat has `/later`. */
+export const askAboutLaterCommand = ({ board }, postAsText) =>
+  askToPostAsText(`${say('noLaterCommand')} ${board.proven ? say('useClock') : ''}`, postAsText);
+
+/** @type {(help: string, postAsText: () => void) => void} */
+const askToPostAsText = (help, postAsText) => question({
+  title: say('textQuestion'), help, button: say('postAsText'), send: () => closeAnd(postAsText), focusesCancel: true,
+});
 
 /** @param {() => void} proceed It may ask a question of its own, in the same dialog. */
 function closeAnd(proceed) {

@@ -55,21 +55,23 @@ export class LiveList {
     };
     this.dialog = panel(id, title, this.body);
     this.dialog.addEventListener('close', board.onChange((change) => {
-      if (change.event === 'later') redraw();
+      if (['later', 'channels', 'channel'].includes(change.event)) redraw();
       if (posts.expire(change) || change.event === 'later') this.refresh();
     }));
     showOnce(this.dialog);
+  }
+
+  /** @param {Parameters<typeof postAddress>[0]} target Closes the list, and shows a post or its thread. */
+  goTo(target) {
+    this.dialog.close();
+    navigate(postAddress(target, (each) => this.board.exists(each)));
   }
 
   /** @param {Post} post Returns a button that shows its beginning, and leads to it. */
   preview(post) {
     const { board, board: { user: me } } = this;
     const name = placeOf(post, me);
-    const open = () => {
-      this.dialog.close();
-      navigate(postAddress({ name, post: place(post) }, (each) => board.exists(each)));
-    };
-    return preview(post, { me, open, place: board.shown(name) });
+    return preview(post, { me, open: () => this.goTo({ name, post: place(post) }), place: board.shown(name) });
   }
 
   /**

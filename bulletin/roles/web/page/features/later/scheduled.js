@@ -3,6 +3,7 @@
 
 import { writeOnce } from '../../api/write-once.js';
 import { copy, element } from '../../basics/dom.js';
+import { language } from '../../basics/locale.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
@@ -14,10 +15,11 @@ import { fileAddress } from '../../state/file-address.js';
 import { destinationOf } from '../../state/later.js';
 import { previewKey } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
+import { toast } from '../../widgets/toast.js';
 import { LiveList } from './list.js';
 import { SavedPosts } from './saved-posts.js';
 import { splitReminder } from './saving.js';
-import { findSent, sentBefore } from './sent.js';
+import { findRecurred, sentBefore } from './sent.js';
 import { say } from './sentences.js';
 import { TimeFields, describeTime, inWords, refusal, textField } from './time-fields.js';
 
@@ -75,26 +77,46 @@ function offerCorrection({ user }, entry, post, typed) {
     button: say('correct'), send, focusesCancel: true });
 }
 
+/** @type {(board: Store, post: Post, sentence: Parameters<typeof say>[0], typed?: string) => void} */
+function offerDeletion({ user }, post, sentence, typed = '') {
+  const details = typed ? [element('p', { className: 'typed-text', dir: 'auto' }, typed)] : []; // to be copied
+  question({ ...aboutSent(sentence, post), details, button: sayCommon('delete'), isDestructive: true,
+    focusesCancel: true, send: () => writeOnce('delete', { user, ...targetOf(post) }) });
+}
+
+/** @type {(board: Store, entry: Entry, typed: string, when: ReturnType<TimeFields['read']>) => Promise<void>} */
+async function remindAgain({ user }, { about }, typed, when) {
+  await (about
+    ? writeOnce('remind', { user, ...targetOf(about), at: when.at, message: typed.trim() || undefined, language })
+    : writeOnce('schedule', { user, dst: user, message: typed, language, ...when }));
+  toast(say('remindsAt', { time: inWords(when.at) }));
+}
+
 /** @type {(board: Store, entry: Entry) => void} */
 function edit(board, entry) {
-  const { number, at, weekly: isWeekly, about, files = [] } = entry;
+  const { number, at, dst, weekly: isWeekly, about, files = [] } = entry;
   const text = about ? textField(splitReminder(entry).note, { isNote: true }) : textField(textOf(entry));
+  const original = text.input.value;
   const { ticks, kept } = fileChoice(entry);
-  const isMoved = isWeekly && entry.stopped && at * 1000 <= Date.now(); // else the series would stay stopped
+  const needsNewTime = entry.stopped && at * 1000 <= Date.now(); // else it would stay stopped
   const due = new Date(at * 1000);
-  const time = new TimeFields(isMoved ? nextWeekly(due) : due,
+  const time = new TimeFields(needsNewTime && isWeekly ? nextWeekly(due) : due,
     { mayRepeat: !about && !files.length, isWeekly });
   const send = async () => {
-    const message = messageOf(entry, text.input.value, kept());
+    const typed = text.input.value;
+    const [isReworded, dropsFiles] = [typed !== original, kept().length < files.length];
+    const when = needsNewTime || time.isChanged ? time.read() : undefined;
+    // Only changes are sent. The rest may have been edited on another device, or belong to another time zone.
     const request = writeOnce('reschedule', {
-      user: board.user, number, message, ...(kept().length < files.length && { files: kept() }),
-      // An unchanged time is not sent. It may be past, or belong to another time zone.
-      ...((isMoved || time.isChanged) && time.read()),
+      user: board.user, number, ...when, ...(dropsFiles && { files: kept() }),
+      ...((isReworded || dropsFiles) && { message: messageOf(entry, typed, kept()) }),
     });
-    // A series goes on after its post, so the board accepts the change.
-    const mayHaveRecurred = isWeekly && message !== entry.message && at * 1000 <= Date.now();
-    const post = await sentBefore(board, entry, request) ?? (mayHaveRecurred && await findSent(board, entry));
-    if (post) offerCorrection(board, entry, post, text.input.value);
+    const post = await sentBefore(board, entry, request) ?? await findRecurred(board, entry);
+    if (!post) return;
+    if (dropsFiles) offerDeletion(board, post, 'sentWithFile', typed); // an edit can't remove a post's file
+    else if (!when || (isWeekly && isReworded)) offerCorrection(board, entry, post, typed);
+    else if (dst !== board.user || files.length) offerDeletion(board, post, 'sentBeforeCancel', typed);
+    else if (!isWeekly) await remindAgain(board, entry, typed, when);
   };
   const details = [text.node, ...ticks, time.node];
   question({ title: sayCommon('edit'), details, button: sayCommon('save'), send });
@@ -107,8 +129,8 @@ const sendNow = (board, entry) => question({
   details: entry.weekly ? [element('p', {}, say(entry.stopped ? 'resumesWeekly' : 'staysWeekly'))] : [],
   button: say('sendNow'),
   send: async () => {
-    const request = writeOnce('send_scheduled', { user: board.user, number: entry.number });
-    const post = await sentBefore(board, entry, request);
+    const post = await findRecurred(board, entry)
+      ?? await sentBefore(board, entry, writeOnce('send_scheduled', { user: board.user, number: entry.number }));
     if (post) question({ ...aboutSent('sentByItself', post), button: sayCommon('close') });
   },
 });
@@ -117,21 +139,31 @@ const sendNow = (board, entry) => question({
 const cancel = (board, entry) => question({
   title: say('cancelQuestion'),
   help: quoted(entry),
+  details: entry.weekly ? [element('p', {}, say('endsWeekly'))] : [],
   button: sayCommon('delete'),
   isDestructive: true,
   send: async () => {
-    const { user } = board;
-    const post = await sentBefore(board, entry, writeOnce('unschedule', { user, number: entry.number }));
-    if (!post) return;
-    question({ ...aboutSent('sentBeforeCancel', post), button: sayCommon('delete'), isDestructive: true,
-      focusesCancel: true, send: () => writeOnce('delete', { user, ...targetOf(post) }) });
+    const request = writeOnce('unschedule', { user: board.user, number: entry.number });
+    const post = await sentBefore(board, entry, request) ?? await findRecurred(board, entry);
+    if (post) offerDeletion(board, post, 'sentBeforeCancel');
   },
 });
 
-/** @type {(board: Store, entry: Entry, preview?: HTMLElement) => (Node | string)[]} */
-function draw(board, entry, preview) {
+/**
+ * Returns why an entry's channel takes no post today. The board would say so only at the entry's time.
+ * @type {(board: Store, entry: Entry) => 'channelLost' | 'channelArchived' | undefined}
+ */
+function obstacleOf(board, { channel }) {
+  if (!channel) return undefined;
+  if (!board.channels.has(channel)) return 'channelLost';
+  return board.archived.has(channel) ? 'channelArchived' : undefined;
+}
+
+/** @type {(view: LiveList, entry: Entry, preview?: HTMLElement) => (Node | string)[]} */
+function draw(view, entry, preview) {
+  const { board } = view;
   const { number, dst, reply, at, weekly, stopped, problem, explanation } = entry;
-  const [name, isReminder] = [destinationOf(entry), dst === board.user];
+  const [name, isReminder, obstacle] = [destinationOf(entry), dst === board.user, obstacleOf(board, entry)];
   const place = board.shown(name);
   const textId = `scheduled-${number}`;
   /** @type {(action: string, label: string, act: typeof edit) => HTMLElement} */
@@ -142,12 +174,14 @@ function draw(board, entry, preview) {
   const copyButton = button('copy', sayCommon('copyText'), () => {
     copyButton.textContent = sayCommon(copy(textOf(entry)) ? 'copied' : 'notCopied');
   });
-  const hasNoDestination = problem === 'channel_was_deleted' || board.isErased(name);
+  const cannotBeSent = obstacle || problem === 'channel_was_deleted' || board.isErased(name);
+  const threadButton = reply && !dst && obstacle !== 'channelLost'
+    && button('thread', sayCommon('showChain'), () => view.goTo({ name, post: reply, chain: true }));
   return [
     element('h3', {}, isReminder ? say('reminder') : reply && !dst ? say('inThread', { place }) : place),
-    element('p', { className: stopped ? 'muted' : 'due' },
+    element('p', { className: stopped || obstacle ? 'muted' : 'due' },
       stopped && weekly ? say('weeklyStopped') : describeTime(at, weekly)),
-    element('p', { className: 'delay' }, entry.delay ?? ''),
+    element('p', { className: 'delay' }, obstacle && !stopped ? say(obstacle) : entry.delay ?? ''),
     element('p', { className: 'error' },
       explanation ? say(stopped ? 'stopped' : 'skipped', { problem: explanation }) : ''),
     element('p', { id: textId, className: 'waiting-text', dir: 'auto' },
@@ -156,9 +190,10 @@ function draw(board, entry, preview) {
     element('p', { className: 'waiting-files' }, ...filesOf(entry).map((file) => fileLink(file, board.user))),
     element('p', { className: 'muted' }, entry.keep_waiting ? say('keepsWaiting') : ''),
     element('div', { className: 'later-links' },
-      hasNoDestination ? copyButton : button('edit', stopped ? say('resume') : sayCommon('edit'), edit),
-      hasNoDestination || (isReminder && !stopped) ? '' : button('send', say('sendNow'), sendNow),
-      button('cancel', say('cancel'), cancel)),
+      cannotBeSent ? copyButton : button('edit', stopped ? say('resume') : sayCommon('edit'), edit),
+      cannotBeSent || (isReminder && !stopped) ? '' : button('send', say('sendNow'), sendNow),
+      button('cancel', say('cancel'), cancel),
+      threadButton || ''),
   ];
 }
 
@@ -172,8 +207,8 @@ export async function openScheduled(board, name) {
   const show = () => {
     const rows = listed().map((entry) => {
       const post = entry.about && posts.get(entry.about)?.post;
-      const version = JSON.stringify([entry, post && previewKey(post)]);
-      return { key: `${entry.number}`, version, draw: () => draw(board, entry, post && view.preview(post)) };
+      const version = JSON.stringify([entry, obstacleOf(board, entry), post && previewKey(post)]);
+      return { key: `${entry.number}`, version, draw: () => draw(view, entry, post && view.preview(post)) };
     });
     view.show(rows, rows.length || !board.savedItems ? '' : say('noScheduled'));
   };

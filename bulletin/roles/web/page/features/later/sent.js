@@ -14,12 +14,19 @@ const POSTS_SEARCHED = 100;
  * Returns the post that an entry has become, if it is among its conversation's latest.
  * @type {(board: Store, entry: Entry) => Promise<Post | undefined>}
  */
-export async function findSent(board, { number, channel, dst, message, at, weekly }) {
+async function findSent(board, { number, channel, dst, message, at, weekly }) {
   const { messages } = await read('history', { ...(channel ? { channel } : { with: dst }), limit: POSTS_SEARCHED });
   // The entry's number is the Lamport clock at which it was scheduled.
   return messages.filter((post) => board.isOwn(post) && post.message === message && post.clock > number
     && (!weekly || writtenAt(post) >= at)).at(-1);
 }
+
+/**
+ * Returns the post that a weekly entry has sent since it was read. The board refuses nothing then: a series goes on.
+ * @type {(board: Store, entry: Entry) => Promise<Post | undefined>}
+ */
+export const findRecurred = async (board, entry) =>
+  (entry.weekly && !entry.stopped && entry.at * 1000 <= Date.now() ? findSent(board, entry) : undefined);
 
 /**
  * Awaits a request about an entry. If that was sent meanwhile, it returns the post.
