@@ -150,7 +150,9 @@ class SpaceOperations(DirectoryOperations):
                 found += (await self.ask(request)).spaces
             return found
         pages = await fetch_pages(
-            lambda after: self.ask(requests.ListSpaces(level, self.user, everything=everything, after=after)),
+            lambda after: self.ask(
+                requests.ListSpaces(level, self.user, everything=everything, after=after or None)
+            ),
             lambda page: page.spaces,
         )
         return [space for page in pages for space in page.spaces]
