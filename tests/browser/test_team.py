@@ -116,7 +116,7 @@ class TeamTests(BrowserCase):
         self.say("bia", "@ana live", "noise")
         ana.expect_text("#muted-channels .calls").to_equal("2")
         self.check_screen(ana, "team-home")
-        for place in ("#design", "#geral", "#sales", "#noise", "#@"):
+        for place in ("#noise", "#design", "#geral", "#sales", "#@"):
             if place == "#geral":
                 ana.find(".thread-line").click()
                 ana.expect_text(".found .text").to_equal("a reply")
