@@ -31,7 +31,7 @@ import { openHandle } from '../features/handles/open.js';
 import { Home } from '../features/home/home.js';
 import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
-import { openCard } from '../features/person/person-card.js';
+import { openCard } from '../features/person/open.js';
 import { createPoll } from '../features/polls/create.js';
 import { QuestionPrompt } from '../features/questions/prompt.js';
 import { NextUnread, isPrivate } from '../features/sidebar/next-unread.js';

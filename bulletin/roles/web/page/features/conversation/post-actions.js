@@ -21,7 +21,6 @@ import { renderedExcerpt } from '../../widgets/posts/preview.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { changeSaved } from '../later/saving.js';
-import { askToReveal } from '../person/reveal.js';
 import { openSheet } from './sheet.js';
 
 /** How long a post can be changed without a password. The board's clock may be a little ahead. */
@@ -77,7 +76,8 @@ export class PostActions {
         ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),
       reply: writes && (() => this.#reply(post, conversation)),
       ...(writes && this.#acceptance(post, conversation)),
-      reveal: post.anonymous && moderates && (() => askToReveal(board, post)),
+      reveal: post.anonymous && moderates &&
+        (async () => (await orOfferReload(import('../person/reveal.js')))?.askToReveal(board, post)),
       showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
       copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
