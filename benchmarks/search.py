@@ -25,7 +25,7 @@ from itertools import accumulate
 from pathlib import Path
 
 from benchmarks.database_filler import DatabaseFiller
-from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.search import Exclusions, Filters, SearchQuery
 from bulletin.storage.disk.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
 from bulletin.storage.store import StoreTuning
 
@@ -98,10 +98,17 @@ def build(directory):
     )
 
 
+def without(*words):
+    """Return the fields of a query that excludes these words."""
+    return {"filters": Filters(excluded=Exclusions(frozenset(words)))}
+
+
 def measure_searches(directory):
     """Print the latency of each kind of search."""
     filler = TextFiller(directory)
     rare = WORDS[20_000]
+    channel = filler.board.streams.by_name["channel1"]
+    pins = Filters(pins=frozenset((channel.number, seq) for seq in range(1, 1001)))
     for label, text, filters in (
         ("the most frequent word", WORDS[0], {}),
         ("  in one channel", WORDS[0], {"channel": "channel1"}),
@@ -111,6 +118,11 @@ def measure_searches(directory):
         ("a rare word", rare, {}),
         ("  in one channel", rare, {"channel": "channel1"}),
         ("a rare and a frequent word", f"{rare} {WORDS[0]}", {}),
+        ("frequent, without the next", WORDS[0], without(*WORDS[1:9])),
+        ("frequent, without itself", WORDS[0], without(WORDS[0])),
+        ("rare, without frequent", rare, without(*WORDS[:8])),
+        ("1,000 pins", "", {"filters": pins}),
+        ("  with a rare word", rare, {"filters": pins}),
         ("a word that does not occur", "xyz", {}),
     ):
         query = SearchQuery(

@@ -36,6 +36,12 @@ _FILTER_PROBLEMS: Final[dict[str, str]] = {
     FilterProblem.TOO_MANY: N_(
         "There are too many filters, so those from {filter} on were searched as text. Use fewer."
     ),
+    FilterProblem.NOT_EXCLUDABLE: N_(
+        "{filter} was searched as text. You can exclude only words, people and channels."
+    ),
+    FilterProblem.UPGRADE_PENDING: N_(
+        "{filter} was searched as text, because the board's upgrade isn't finished. Tell its administrator."
+    ),
     FilterProblem.OTHER_CHANNEL: N_(
         "{filter} replaces the channel that you chose. Remove it to search there."
     ),
@@ -131,10 +137,11 @@ async def left_posts(host: CommandContext, **options: Any) -> None:
     "search",
     N_(
         "Finds posts that contain all these words, newest last. These filters narrow the search: from:USER, "
-        "from:me, in:CHANNEL, in:@USER, has:link, has:file, before:2026-03-31 and after:yesterday. "
+        "from:me, in:CHANNEL, in:@USER, has:link, has:file, is:pinned, before:2026-03-31 and after:yesterday. "
+        "-WORD, -from:USER and -in:CHANNEL leave posts out. "
         "If you are logged in with a password, your private messages are searched too."
     ),
-    Argument(N_("WORD"), "words", many=True),
+    Argument(N_("WORD"), "words", many=True, allows_hyphen=True),
     options=(Option("channel", TEXT, N_("search only this channel")), OLDER, limit_option(20), LOCAL),
     portuguese="buscar",
     lists_channels=True,

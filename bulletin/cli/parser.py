@@ -58,6 +58,7 @@ class Argument:
     :param many: whether it takes all words that later arguments don't need, as a tuple.
     :param is_text: whether it is the text of a post. Options must then precede the arguments, and ``-`` reads
         the text from standard input.
+    :param allows_hyphen: whether its words may begin with one hyphen. Options still begin with two.
     """
 
     name: str
@@ -66,6 +67,7 @@ class Argument:
     optional: bool = False
     many: bool = False
     is_text: bool = False
+    allows_hyphen: bool = False
 
     def placeholder(self, language: Language) -> str:
         name = language.translate(self.name) + ("…" if self.many else "")
@@ -349,7 +351,10 @@ class CommandParser(ProgramOptions):
         table, self.words = (*self.table, *command.all_options), rest[1:]
         if command.takes_text:
             self.words = self._with_options_first(command, table)
-        after, self.arguments = self.split(self.words, table, anywhere=not command.takes_text)
+        allows_hyphen = any(argument.allows_hyphen for argument in command.arguments)
+        after, self.arguments = self.split(
+            self.words, table, anywhere=not command.takes_text, allows_hyphen=allows_hyphen
+        )
         self._typed_options = after.keys()
         if command.children:
             self._read_subcommand(command, {**before, **after})

@@ -662,6 +662,12 @@ class Reason(Enum):
         "lista_demorada",
         N_("The board is busy, and did not read the list in time. Try again, or send it in two parts."),
     )
+    ONLY_EXCLUSIONS = (
+        "so_exclusoes",
+        N_(
+            "This search only says what to leave out. Add a word to find, or put the text in quotation marks."
+        ),
+    )
     SLOW_SEARCH = (
         "busca_demorada",
         N_("The search took too long. Use fewer or rarer words, or search in one channel."),

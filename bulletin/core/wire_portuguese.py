@@ -217,6 +217,7 @@ WIRE_PORTUGUESE: Final = {
     'This post was edited or sent a moment ago. Check the list before you send it again.': 'Esta mensagem acabou de ser editada ou enviada. Confira a lista antes de enviá-la de novo.',
     'This report is already closed, or is not yours to review. Check the list again.': 'Esta denúncia já foi fechada, ou não cabe a você. Consulte a lista de novo.',
     'This request was dropped when the board recovered from a failure. Ask its operator before you repeat it.': 'Este pedido foi descartado quando o mural se recuperou de uma falha. Fale com quem o opera antes de repeti-lo.',
+    'This search only says what to leave out. Add a word to find, or put the text in quotation marks.': 'Esta busca só diz o que deixar de fora. Acrescente uma palavra a encontrar, ou ponha o texto entre aspas.',
     'This space or channel is being deleted permanently. To reuse its name, wait a moment.': 'Este espaço ou canal está sendo apagado definitivamente. Para reusar o nome, espere um pouco.',
     'This time zone is unknown. Give a name such as America/Sao_Paulo.': 'Este fuso horário é desconhecido. Informe um nome como America/Sao_Paulo.',
     'This user has no password yet. Ask them to choose one first.': 'Este usuário ainda não tem senha. Peça que ele escolha uma antes.',

@@ -35,6 +35,9 @@ from bulletin.runtime.version import describe_versions
 from bulletin.system import SYSTEM
 from bulletin.transport.endpoints import TCP, quote_input
 
+_HYPHENATED_WORD: Final = re.compile(r"-(?!-|h$)")
+"""Whoever types ``-h`` wants help, which the usage error points to."""
+
 _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
     r"-*[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*(?P<name>[a-z-]+)(=.*)?", re.DOTALL
 )
@@ -214,13 +217,19 @@ class ProgramOptions(dict[str, Any]):
         return f"{self.runnable_command} --help".lstrip()
 
     def split(
-        self, words: Sequence[str], table: Sequence[Option], *, anywhere: bool = False
+        self,
+        words: Sequence[str],
+        table: Sequence[Option],
+        *,
+        anywhere: bool = False,
+        allows_hyphen: bool = False,
     ) -> tuple[dict[str, str], list[str]]:
         """Split a command line into unparsed option values and positional arguments.
 
         ``--help`` and ``--version`` print their text and exit.
 
         :param anywhere: whether options may also follow positional arguments.
+        :param allows_hyphen: whether a word like ``-draft`` is an argument, and not an unknown option.
         """
         flags = {"help", "version", *(option.name for option in table if option.kind.flag)}
         names = {option.name for option in table} | flags
@@ -231,13 +240,16 @@ class ProgramOptions(dict[str, Any]):
                 raise UsageError(template, given=quote_input(word), option=match["name"])
         spellings = _kept_abbreviations(table) | {name: name for name in names}
         get_options = getopt.gnu_getopt if anywhere else getopt.getopt
+        # The prefix hides a word from getopt. No real argument can have a null character.
+        masked = [f"\0{word}" if allows_hyphen and _HYPHENATED_WORD.match(word) else word for word in words]
         try:
             options, rest = get_options(
-                list(words), "", [word if name in flags else f"{word}=" for word, name in spellings.items()]
+                masked, "", [word if name in flags else f"{word}=" for word, name in spellings.items()]
             )
         except getopt.GetoptError as error:
             raise self._explain_getopt_error(error.opt, words, table) from None
-        options = [(spellings[word.removeprefix("--")], text) for word, text in options]
+        options = [(spellings[word.removeprefix("--")], text.removeprefix("\0")) for word, text in options]
+        rest = [word.removeprefix("\0") for word in rest]
         values = dict(options)
         for option in table:
             if option.kind.repeatable and option.name in values:

@@ -126,6 +126,8 @@ class TypedInputTests(ScreenCase):
             lambda: [hit.text for hit in person.find_all("#found .exact mark")] == ["bolo"] * 2, "two hits"
         )
         self.check_results_show_the_sought_word()
+        fill(person, "#search-text", "-bolo", Keys.ENTER)
+        wait_for_text(person, "#search-state", "aspas")
         fill(person, "#search-text", "bolo em:praia", Keys.ENTER)
         wait_for_text(person, "#search-state", "em:praia")
         self.check_screen(self.person, "search")

@@ -8,6 +8,7 @@ from bulletin.cli import finding
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.basics import Publish, SearchCloseMatches, Send
+from bulletin.runtime.errors import CommandLineError
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_board import CapturedConsole
@@ -46,6 +47,19 @@ class CommandTests(CommandTestCase):
         self.assertEqual(self.values("seq", "bia", "search", "bolo", "from:", "ana"), [1])
         self.run_as("bia", "search", "bolo", "from:ana", "in:praia")
         self.assertRegex(self.screen.stderr_lines[-1], "^in:praia ")
+
+    def test_search_takes_an_exclusion_for_no_option(self):
+        for text in "bolo de milho", "bolo de coco", "rm -rf bolo":
+            self.run_as("ana", "publish", "geral", text)
+        self.run_as("bia", "publish", "geral", "bolo")
+        self.assertEqual(
+            self.values("seq", "bia", "search", "-milho", "bolo", "--limit=5", "-from:bia"), [2, 3]
+        )
+        self.assertEqual(self.values("seq", "bia", "search", "rm", "-rf"), [3])
+        self.run_as("bia", "search", "-milho", status=1)
+        self.assertRaises(CommandLineError, self.run_as, "bia", "search", "bolo", "--milho")
+        self.run_as("bia", "search", "bolo", "-has:link")
+        self.assertIn("-has:link ", "".join(self.screen.stderr_lines))
 
     def test_search_without_results_suggests_close_matches_on_standard_error(self):
         self.run_as("ana", "publish", "geral", "a prova mudou")

@@ -189,5 +189,7 @@ class Gate:
     """A scheduled reply can keep its question waiting."""
     POLLS_LOCKED: Final = 16
     """Only a channel's staff can reopen a poll that they have closed."""
+    SEARCH_EXCLUDES: Final = 16
+    """A search understands exclusions and ``is:pinned``, which older servers would take for required words."""
     JOIN_LINKS_HANDED_OVER: Final = 16
     """With ``keep_links``, ``set_roles`` also passes on the join links of the others who leave the staff."""

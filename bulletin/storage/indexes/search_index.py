@@ -5,6 +5,7 @@ here is derived from the tables.
 """
 
 import contextlib
+import json
 import os
 import unicodedata
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
@@ -267,6 +268,27 @@ class SearchIndex:
             with contextlib.closing(rows):
                 found = (row for row in rows if is_searched is None or is_searched((row[1] or 0) >> SEQ_BITS))
                 return list(islice(found, limit))
+
+    def find_among(
+        self, keys: Iterable[int], fts_query: str, before: int, period: tuple[float, float] | None
+    ) -> Iterator[int]:
+        """Like `find`, but yield only keys, and only from among these. The cost doesn't grow with the board.
+
+        :param fts_query: a cheap expression, since it runs once for each key. An empty one matches all posts.
+        :raises IndexUnusable: the index is damaged.
+        """
+        statement = "SELECT key FROM clocks WHERE key IN (SELECT value FROM json_each(?)) AND clock < ?"
+        values: list[str | float] = [json.dumps(list(keys)), before]
+        if period:
+            statement += " AND time >= ? AND time < ?"
+            values += period
+        if fts_query:
+            statement += " AND (SELECT 1 FROM posts WHERE posts MATCH ? AND posts.rowid = clocks.clock)"
+            values.append(fts_query)
+        with _translate_errors():
+            rows: Any = self._connection.execute(f"{statement} ORDER BY clock DESC", values)
+            with contextlib.closing(rows):
+                yield from (key for (key,) in rows)
 
     def words_beginning(self, prefix: str) -> Iterator[str]:
         """Yield the indexed words that begin with a prefix, with one seek for each.

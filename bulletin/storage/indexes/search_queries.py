@@ -30,6 +30,7 @@ from bulletin.core.board.reading.search import (
     FILES_TERM,
     Phrase,
     SearchQuery,
+    contents_expression,
     fts_queries,
     index_terms,
     is_in_search_scope,
@@ -290,7 +291,34 @@ def _matching_posts(
     phrases: tuple[Phrase, ...],
     any_of: Collection[str] = (),
 ) -> Iterator[Post]:
-    fts, filters = fts_queries(query, phrases, index.words_beginning, any_of), query.filters
+    filters, unwanted = query.filters, query.filters.excluded.words
+    for key in _matching_keys(index, query, readable, phrases, any_of):
+        for _, post in read_posts(tables, [key]):
+            if (
+                is_in_search_scope(query, post)
+                and not post.deleted
+                and (not phrases or text_matches(phrases, read_searchable_text(tables, post)))
+                and (not any_of or spellings_in(read_searchable_text(tables, post), any_of))
+                and not (unwanted and spellings_in(read_searchable_text(tables, post), unwanted))
+                and (not filters.file_kinds or filters.file_kinds <= _file_kinds(tables, post))
+            ):
+                yield post
+
+
+def _matching_keys(
+    index: SearchIndex,
+    query: SearchQuery,
+    readable: frozenset[int],
+    phrases: tuple[Phrase, ...],
+    any_of: Collection[str],
+) -> Iterator[int]:
+    """Return the keys of the candidates for :func:`_matching_posts`, newest first."""
+    filters = query.filters
+    if filters.pins is not None:  # Pins are few, so reading them all is faster than looking up their words.
+        keys = (post_key(*each) for each in filters.pins)
+        contents = contents_expression(filters.contents)
+        return index.find_among(keys, contents, _clock_bound(query), filters.period)
+    fts = fts_queries(query, phrases, index.words_beginning, any_of)
 
     def is_searched(stream: int) -> bool:
         return (stream in readable) != filters.only_unreadable
@@ -302,16 +330,12 @@ def _matching_posts(
         )
         return sorted(chain(*batches), reverse=True)[:limit]
 
-    for key in _candidates(find, query):
-        for _, post in read_posts(tables, [key]):
-            if (
-                is_in_search_scope(query, post)
-                and not post.deleted
-                and (not phrases or text_matches(phrases, read_searchable_text(tables, post)))
-                and (not any_of or spellings_in(read_searchable_text(tables, post), any_of))
-                and (not filters.file_kinds or filters.file_kinds <= _file_kinds(tables, post))
-            ):
-                yield post
+    return _candidates(find, query)
+
+
+def _clock_bound(query: SearchQuery) -> int:
+    """Return the exclusive upper bound on the clocks of a query's posts."""
+    return CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
 
 
 def _file_kinds(tables: apsw.Connection, post: Post) -> set[FileKind | None]:
@@ -393,7 +417,7 @@ def _candidates(find: Callable[[int, int], list[tuple[int, int]]], query: Search
 
     :param find: takes a clock and a limit, and returns the clocks and keys of the newest earlier posts.
     """
-    before = CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
+    before = _clock_bound(query)
     while True:
         candidates = find(before, query.limit + 1)
         yield from (key for _, key in candidates)

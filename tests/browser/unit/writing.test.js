@@ -121,6 +121,8 @@ test('avatars have two initials where two fit', () => {
 });
 
 test('search hits are word prefixes without regard to case and accents, and filters are no hits', () => {
+  const excluding = searchTerms('pre-pay "a -pay b" -pay -pay-day run', [{ filtro: '-pay' }, { filtro: '-pay-day' }]);
+  assert.deepEqual(excluding.map(({ words }) => words.join(' ')), ['pre pay', 'a pay b', 'run']);
   const terms = searchTerms('from:"ana maria" LICAO in:geral "de mat', [{ filtro: 'from:"ana maria"' }, { filtro: 'in:geral' }]);
   const pieces = highlighted('Ana: a lição de matemática, em geral, é automática', terms);
   assert.deepEqual(pieces.filter(({ hit }) => hit).map(({ text }) => text), ['lição', 'de matemática']);

@@ -481,6 +481,8 @@ class PresenceAndDisplayTests(SessionTestCase):
         before = len(self.notices)
         self.type("/buscar xyz", seconds=1)
         self.assertEqual(len(self.notices), before + 1)
+        self.type("/search -adiada prova", seconds=1)
+        self.assertEqual(self.texts()[2:], ["prova na sexta"])
 
     def test_lamport_clocks_are_shown_on_request_and_always_to_scripts(self):
         self.begin()

@@ -59,19 +59,38 @@ class FilterProblem(StrEnum):
     TOO_MANY = "filtros_demais"
     NO_DATE = "data_invalida"
     NO_SUCH_CONTENT = "conteudo_desconhecido"
+    NOT_EXCLUDABLE = "sem_exclusao"
+    UPGRADE_PENDING = "atualizacao_pendente"
     OTHER_CHANNEL = "outro_canal"
     """The filter works, but replaces the channel that the request names."""
 
 
 @value
 class TypedFilter:
-    """A filter as it stands in the text of a search.
+    """A filter or an excluded word, as it stands in the text of a search.
 
     :param problem: a `FilterProblem`, or empty if there is none.
     """
 
     text: str
     problem: str = ""
+
+
+@value
+class Exclusions:
+    """What a search leaves out. One match is enough to drop a post.
+
+    :param words: normalised whole words, or sequences of them, as for :func:`spellings_in`.
+    :param partners: the users whose private conversation with the caller is left out.
+    """
+
+    words: frozenset[str] = frozenset()
+    authors: frozenset[str] = frozenset()
+    channels: frozenset[str] = frozenset()
+    partners: frozenset[str] = frozenset()
+
+
+NO_EXCLUSIONS: Final = Exclusions()
 
 
 @value
@@ -83,6 +102,7 @@ class Filters:
     :param period: the half-open range of a post's time, or None for any time.
     :param only_unreadable: whether to search the channels that the user may not read, for their own posts.
     :param file_kinds: a post must have an attachment of each of these kinds.
+    :param pins: the stream's number and the ``seq`` of the only posts to search, or None for all posts.
     """
 
     authors: frozenset[str] = frozenset()
@@ -94,6 +114,14 @@ class Filters:
     without_webhooks: bool = False
     only_unreadable: bool = False
     file_kinds: frozenset[FileKind] = frozenset()
+    pins: frozenset[tuple[int, int]] | None = None
+    excluded: Exclusions = NO_EXCLUSIONS
+
+    @property
+    def selects_posts(self) -> bool:
+        """Whether the filters find posts even without words."""
+        has_place = self.channels or self.partners
+        return bool(self.authors or has_place or self.contents or self.period) or self.pins is not None
 
 
 _NO_FILTERS: Final = Filters()
@@ -280,11 +308,16 @@ def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
         return False
     if query.filters.without_webhooks and post.by_webhook:
         return False
-    channels, partners = query.channels, query.filters.partners
+    channels, partners, excluded = query.channels, query.filters.partners, query.filters.excluded
+    if post.user in excluded.authors:  # An anonymous post has the pseudonym here, so no name drops it.
+        return False
     is_everywhere = not (channels or partners)
     if post.kind is StreamKind.INBOX:
         partner = post.user if post.stream == query.inbox else post.stream
-        return query.inbox in (post.stream, post.user) and (is_everywhere or partner in partners)
+        is_searched = (is_everywhere or partner in partners) and partner not in excluded.partners
+        return query.inbox in (post.stream, post.user) and is_searched
+    if post.stream in excluded.channels:
+        return False
     if is_everywhere:
         return (post.stream in query.readable) != query.filters.only_unreadable
     return post.stream in channels
@@ -358,6 +391,22 @@ def _phrase_expression(phrase: Phrase, complete: Complete) -> str:
     return f'"{text}"{"*" * phrase.is_prefix}'
 
 
+def _without_exclusions(expression: str, query: SearchQuery) -> str:
+    excluded = query.filters.excluded
+    unwanted = [f'words : "{words}"' for words in sorted(excluded.words)]
+    # The caller takes part in all their conversations, so their own term would drop every one.
+    partners = excluded.partners - {query.inbox}
+    for prefix, names in (_AUTHOR, excluded.authors), (_CHANNEL, excluded.channels), (_PARTICIPANT, partners):
+        if names:
+            unwanted.append(_any_of(prefix, names))
+    return f"({expression}) NOT ({' OR '.join(unwanted)})" if unwanted else expression
+
+
+def contents_expression(contents: Iterable[str]) -> str:
+    """Return the MATCH expression for the contents that a post must have, or an empty string."""
+    return " AND ".join(f"places : {term}" for term in sorted(contents))
+
+
 def fts_queries(
     query: SearchQuery, phrases: tuple[Phrase, ...], complete: Complete, any_of: Collection[str] = ()
 ) -> list[FtsQuery]:
@@ -371,11 +420,11 @@ def fts_queries(
     if query.filters.authors:
         conditions.append(_any_of(_AUTHOR, query.filters.authors))
     filters = query.filters
-    contents = [FILES_TERM] if isinstance(query.selection, WithFiles) else sorted(filters.contents)
-    conditions += (f"places : {term}" for term in contents)
+    if contents := {FILES_TERM} if isinstance(query.selection, WithFiles) else filters.contents:
+        conditions.append(contents_expression(contents))
     conditions += sorted(f"words : ({' OR '.join(kind.extensions)})" for kind in filters.file_kinds)
     if not conditions:
-        if not (filters.channels or filters.partners or filters.period):
+        if not filters.selects_posts:
             return []
         conditions.append(f"places : {_ANY_TERM}")
     places = [_any_of(_CHANNEL, query.channels)] if query.channels else []
@@ -392,4 +441,4 @@ def fts_queries(
             places.append(_any_of(_CHANNEL, query.readable))
     if places:
         queries.append(FtsQuery(f"{content} AND ({' OR '.join(places)})"))
-    return queries
+    return [each._replace(expression=_without_exclusions(each.expression, query)) for each in queries]

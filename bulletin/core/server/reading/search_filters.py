@@ -1,4 +1,4 @@
-"""Extracts filters like ``from:ana``, ``in:geral``, ``has:link`` and ``before:2026-03-01`` from a search."""
+"""Extracts filters like ``from:ana`` and ``has:link`` from a search, and exclusions like ``-in:geral`` and ``-word``."""
 
 import re
 from collections.abc import Collection, Iterable, Iterator
@@ -6,28 +6,34 @@ from functools import cache, cached_property
 from typing import Final, NamedTuple
 
 from bulletin.core.board.access.guests import Sight
+from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.file_kinds import FileKind
 from bulletin.core.board.reading.search import (
     FILES_TERM,
     LINK_TERM,
+    NO_EXCLUSIONS,
+    QUERY_WORDS_MAX,
     QUOTATION_MARKS,
+    Exclusions,
     FilterProblem,
     Filters,
     TypedFilter,
+    parse_phrases,
     split_words,
 )
-from bulletin.core.board.settings import TITLE
+from bulletin.core.board.settings import PINNED, TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.board.text.name_words import words_of
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.operations.basics import Search
 from bulletin.core.server.reading.search_dates import DateFilters, user_zone
 from bulletin.core.server.request_steps import Request
 
 FILTERS_MAX: Final = 8
-"""Further filters in one search are treated as ordinary words."""
+"""Further filters and exclusions in one search are treated as ordinary words."""
 
 NAME_WORDS_MAX: Final = 4
 """A name with more words needs quotation marks."""
@@ -51,15 +57,24 @@ _FILE_KINDS: Final = {
 
 _KEYWORD: Final = rf"(?:{'|'.join([*_PORTUGUESE, *_PORTUGUESE.values()])})[:：]"
 _WORD: Final = rf"(?!{_KEYWORD})\S+"
-_NEXT_WORD: Final = re.compile(rf"\s+({_WORD})", re.IGNORECASE)
+_PINNED: Final = r"(?:is|[eé]|est[aá])[:：]\s*+(?:pinned|fixad[oa]s?)(?!\S)"
+"""Any other word after ``is:`` is prose, as in "the error is: timeout"."""
+
+_LETTER: Final = r"[^\W\d_]"
+_UNQUOTED: Final = rf"[^\s{QUOTATION_MARKS}]"
+_EXCLUDED_WORD: Final = rf"(?={_LETTER}(?:(?:(?!{_LETTER}){_UNQUOTED})*+{_LETTER}){{2}}){_UNQUOTED}+"
+"""It begins with a letter and has at least three, so that ``-rf``, ``--force`` and ``-5`` exclude nothing."""
+
+_NEXT_WORD: Final = re.compile(rf"\s+(?!{_PINNED}|-{_KEYWORD}|-{_EXCLUDED_WORD})({_WORD})", re.IGNORECASE)
 
 _TERM: Final = re.compile(
-    rf"""(?<!\S)(?P<keyword>{_KEYWORD})
+    rf"""(?<!\S)-?(?P<keyword>{_KEYWORD})
         (?:\s*+(?:[@#]?[{QUOTATION_MARKS}](?P<quoted>[^{QUOTATION_MARKS}]*)[{QUOTATION_MARKS}]?|(?P<word>{_WORD})))?
+    | (?<!\S)(?:-?(?P<pinned>{_PINNED})|-(?P<excluded>{_EXCLUDED_WORD}))
     | [{QUOTATION_MARKS}][^{QUOTATION_MARKS}]*[{QUOTATION_MARKS}]""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""Matches a filter, or a phrase in quotation marks, inside which there are no filters."""
+"""Matches a filter, an exclusion, or a phrase in quotation marks, inside which there are neither."""
 
 _Candidates = list[Collection[str]]
 """The meanings of an incomplete name. Each is one user, one channel, or all channels of one space."""
@@ -71,13 +86,14 @@ def extract_filters(
     """Split the text of a search into its words and its filters. A filter that names nothing stays among the words.
 
     :param readable: the channels that the user may read. Others are treated like channels that don't exist.
+    :raises Refusal: the text has nothing but exclusions.
     """
     parser = _FilterParser(board, request, search, readable)
     typed: list[TypedFilter] = []
     text, position = search.text, 0
     while term := _TERM.search(text, position):
         position = term.end()
-        if not term["keyword"]:
+        if term[0][0] in QUOTATION_MARKS:
             continue
         if len(typed) == FILTERS_MAX:
             typed.append(TypedFilter(term[0][:_TYPED_LENGTH_MAX], FilterProblem.TOO_MANY))
@@ -86,7 +102,18 @@ def extract_filters(
         typed.append(TypedFilter(text[term.start() : position][:_TYPED_LENGTH_MAX], problem))
         if problem in {"", FilterProblem.OTHER_CHANNEL}:
             text, position = f"{text[: term.start()]} {text[position:]}", term.start()
-    return text, parser.result(tuple(typed))
+    filters = parser.result(tuple(typed))
+    if filters.excluded != NO_EXCLUSIONS and not filters.selects_posts and not parse_phrases(text):
+        raise Refusal(Code.INVALID_FIELD, "texto", Reason.ONLY_EXCLUSIONS)
+    return text, filters
+
+
+class _Names(NamedTuple):
+    """What ``from:`` and ``in:`` have named."""
+
+    authors: set[str]
+    channels: set[str]
+    partners: set[str]
 
 
 class _FilterParser:
@@ -97,8 +124,11 @@ class _FilterParser:
     ) -> None:
         caller = request.user or search.user
         sight = Sight(board.settings, request.user)
-        self._authors, self._partners = _Authors(board, caller, sight), _Authors(board, caller, sight)
-        self._channels = _Channels(board, readable)
+        self._board, self._readable = board, readable
+        self._people, self._channels = _Authors(board, caller, sight), _Channels(board, readable)
+        self._wanted, self._unwanted = _Names(set(), set(), set()), _Names(set(), set(), set())
+        self._unwanted_words: set[str] = set()
+        self._only_pins = False
         self._only_in = search.channel
         self._now, self._zone_name, self._utc_offset = request.time, search.time_zone, search.utc_offset or 0
         self._contents: set[str] = set()
@@ -106,19 +136,35 @@ class _FilterParser:
         self._dates: DateFilters | None = None
 
     def add(self, term: re.Match[str]) -> tuple[int, str]:
-        """Apply a filter, and return where it ends and its problem, if any."""
+        """Apply a filter or an exclusion, and return where it ends and its problem, if any."""
+        excludes = term[0].startswith("-")
+        if (excludes or term["pinned"]) and REVISION_OF_LEVEL[self._board.level] < Gate.SEARCH_EXCLUDES:
+            return term.end(), FilterProblem.UPGRADE_PENDING
+        if term["excluded"]:
+            self._unwanted_words.add(" ".join(split_words(term["excluded"])[:QUERY_WORDS_MAX]))
+            return term.end(), ""
+        if term["pinned"]:
+            self._only_pins |= not excludes
+            return term.end(), FilterProblem.NOT_EXCLUDABLE if excludes else ""
         typed, value = term["keyword"][:-1].lower(), (term["quoted"] or term["word"] or "").lower()
         keyword = _PORTUGUESE.get(typed, typed)
+        if keyword in {"from", "in"}:
+            return self._add_names(term, keyword, self._unwanted if excludes else self._wanted)
+        if excludes:
+            return term.end(), FilterProblem.NOT_EXCLUDABLE
         if keyword == "has":
             return term.end(), "" if self._add_content(value) else FilterProblem.NO_SUCH_CONTENT
-        if keyword in {"before", "after"}:
-            self._dates = self._dates or DateFilters(self._now, user_zone(self._zone_name, self._utc_offset))
-            is_date = self._dates.add(value, is_before=keyword == "before", is_day_first=typed in _PORTUGUESE)
-            return term.end(), "" if is_date else FilterProblem.NO_DATE
-        directory = self._authors if keyword == "from" else self._places(term)
-        found, position, problem = _look_up(term, directory)
-        directory.selected.update(found)
-        if keyword == "in" and found and self._only_in is not None and self._only_in not in found:
+        self._dates = self._dates or DateFilters(self._now, user_zone(self._zone_name, self._utc_offset))
+        is_date = self._dates.add(value, is_before=keyword == "before", is_day_first=typed in _PORTUGUESE)
+        return term.end(), "" if is_date else FilterProblem.NO_DATE
+
+    def _add_names(self, term: re.Match[str], keyword: str, names: _Names) -> tuple[int, str]:
+        is_channel = keyword == "in" and self._names_channel(term)
+        found, position, problem = _look_up(term, self._channels if is_channel else self._people)
+        places = names.channels if is_channel else names.partners
+        (places if keyword == "in" else names.authors).update(found)
+        selects_place = keyword == "in" and names is self._wanted
+        if selects_place and found and self._only_in is not None and self._only_in not in found:
             problem = FilterProblem.OTHER_CHANNEL
         return position, problem
 
@@ -131,17 +177,32 @@ class _FilterParser:
             self._contents.add(_CONTENTS[word])
         return word in _CONTENTS
 
-    def _places(self, term: re.Match[str]) -> _Authors | _Channels:
-        has_at_sign = term[0].removeprefix(term["keyword"]).lstrip().startswith("@")
-        is_channel = not has_at_sign or self._channels.is_readable(term["word"] or "")
-        return self._channels if is_channel else self._partners
+    def _names_channel(self, term: re.Match[str]) -> bool:
+        has_at_sign = term.string[term.end("keyword") : term.end()].lstrip().startswith("@")
+        return not has_at_sign or self._channels.is_readable(term["word"] or "")
+
+    def _pins(self) -> frozenset[tuple[int, int]]:
+        pinned, streams = self._board.settings.by_subject(PINNED), self._board.streams.by_name
+        channels = self._wanted.channels or self._readable
+        return frozenset(
+            (streams[name].number, int(seq)) for name in channels for seq in pinned.get(name, ())
+        )
 
     def result(self, typed: tuple[TypedFilter, ...]) -> Filters:
-        authors, channels = frozenset(self._authors.selected), frozenset(self._channels.selected)
-        partners = frozenset(self._partners.selected)
+        authors, channels, partners = map(frozenset, self._wanted)
         contents, kinds = frozenset(self._contents), frozenset(self._file_kinds)
         period = self._dates.period() if self._dates else None
-        return Filters(authors, channels, typed, partners, contents, period, file_kinds=kinds)
+        return Filters(
+            authors,
+            channels,
+            typed,
+            partners,
+            contents,
+            period,
+            file_kinds=kinds,
+            pins=self._pins() if self._only_pins else None,
+            excluded=Exclusions(frozenset(self._unwanted_words) - {""}, *map(frozenset, self._unwanted)),
+        )
 
 
 class _Authors:
@@ -152,7 +213,6 @@ class _Authors:
     def __init__(self, board: StateMachine, caller: str, sight: Sight) -> None:
         self._caller, self._sight = caller, sight
         self._board = board
-        self.selected: set[str] = set()
 
     def is_live(self, user: str) -> bool:
         return not self._board.settings.users.is_banned(user)
@@ -198,7 +258,6 @@ class _Channels:
     def __init__(self, board: StateMachine, readable: frozenset[str]) -> None:
         self._board = board
         self._readable = readable
-        self.selected: set[str] = set()
 
     def is_readable(self, channel: str) -> bool:
         return channel in self._readable

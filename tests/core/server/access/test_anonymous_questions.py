@@ -16,6 +16,7 @@ READS = (
         for name in ("settings", "people", "users", "channels", "mentions", "reports", "left_posts")
     ),
     *(("search", {"text": text}) for text in ("limite", "from:bia", "from:eva", "bia", "eva", "has:file")),
+    *(("search", {"text": f"limite -from:{user}"}) for user in ("bia", "eva")),
     *((name, {"user": user}) for name in ("settings", "unread", "mentions") for user in ("bia", "eva")),
     *(("settings", HERE | {"user": user}) for user in ("bia", "eva")),
     ("close_matches", {"text": "limites"}),

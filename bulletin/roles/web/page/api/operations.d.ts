@@ -2390,6 +2390,7 @@ type ErrorReason =
   | 'codigos_demais'
   | 'lista_longa'
   | 'lista_demorada'
+  | 'so_exclusoes'
   | 'busca_demorada'
   | 'ficha_invalida'
   | 'sso_desligado'

@@ -6,6 +6,7 @@ export const FIRST_LEVELS = {
   JOINING: 27,
   JOIN_LINKS_HANDED_OVER: 27,
   LATER_KEEPS_WAITING: 27,
+  SEARCH_EXCLUDES: 27,
   UNSAVE_BY_NUMBER: 27,
   preview_change: 27,
   set_handle: 27,

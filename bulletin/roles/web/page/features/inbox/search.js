@@ -29,6 +29,8 @@ const PROBLEMS = {
   filtros_demais: 'filterTooMany',
   data_invalida: 'filterNoDate',
   conteudo_desconhecido: 'filterNoContent',
+  sem_exclusao: 'filterNotExcludable',
+  atualizacao_pendente: 'filterUpgradePending',
   outro_canal: 'filterOtherChannel',
 };
 
@@ -174,6 +176,7 @@ export class Search {
       : [...heading('closeMatches'), ...close, ...heading('exactMatches'), ...exact];
     arrange(find('found'), all, (row) => this.#item(row));
     find('search-tips').hidden = Boolean(this.query);
+    for (const tip of find('search-tips').querySelectorAll('.excluding')) tip.hidden = !this.board.supports('SEARCH_EXCLUDES');
   }
 
   #place(post) {

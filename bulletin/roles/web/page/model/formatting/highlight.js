@@ -19,13 +19,24 @@ const SHORT_BEGINNING = new RegExp(String.raw`^[^\n${UNSPACED}]{0,40}$`, 'u'); /
 const plain = (word) => fold(word.normalize('NFKD')).replace(/\p{EMod}/gu, '').replaceAll('ς', 'σ');
 
 /**
- * Returns the phrases of a query, without its from: and in: filters.
+ * Removes a filter where the board finds one: at the beginning of a word, outside quotation marks.
+ * @param {string} query
+ * @param {{filtro: string}} filter
+ */
+function withoutFilter(query, { filtro }) {
+  const literal = filtro.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const pattern = new RegExp(`(${QUOTE.source}[^]*?${QUOTE.source})|(?:^|\\s)${literal}(?=$|\\s|${QUOTE.source})`, 'g');
+  return query.replace(pattern, (_, quotation) => quotation ?? ' ');
+}
+
+/**
+ * Returns the phrases of a query, without its filters and exclusions.
  * @param {string} query
  * @param {{filtro: string}[]} filters The filters that the board found in it.
  * @returns {Phrase[]}
  */
 export function searchTerms(query, filters = []) {
-  const parts = filters.reduce((rest, { filtro }) => rest.replace(filtro, ' '), query).split(QUOTE);
+  const parts = filters.reduce(withoutFilter, query).split(QUOTE);
   return parts.flatMap((part, index) => {
     const isQuoted = index % 2 === 1;
     const isClosed = isQuoted && index < parts.length - 1;
