@@ -282,7 +282,9 @@ class AccessControlTests(BoardTestCase):
     def assert_refused_or_public(self, operation, fields):
         reply = self.call(operation, **fields)
         self.assertNotIn(TEXT, str(reply))
-        if reply["status"] == "erro":
+        if reply.get("motivo") == "coletiva_inexistente":  # on an open board, anybody may look up a handle
+            self.assertEqual(operation, "handle")
+        elif reply["status"] == "erro":
             self.assertIn(reply["erro"], ACCESS_ERRORS, (operation, reply))
         elif operation == "home":  # it ignores `user`, and answers for the token's owner
             self.assertEqual((fields["token"], reply["channels"]), (self.tokens[self.caio], []))

@@ -43,7 +43,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 """
 
 LOG_ADDITIONS = {
-    **dict.fromkeys(("119", "119.people", "119.removes"), "`SetHandle` needs level 27"),
+    "119": "`SetHandle` needs level 27",
     "6.kept_guests": "`SetSetting` needs level 27 for it",
     "29.keeps_links": "`SetRoles` needs level 27 for it",
     "110.keeps_waiting": "`SchedulePost` needs level 27 for it",
