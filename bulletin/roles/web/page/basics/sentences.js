@@ -178,7 +178,7 @@ export const say = sentenceTable({
   tipPinnedExample: 'is:pinned',
   tipPinned: 'pinned posts',
   tipExcludeExample: '-draft',
-  tipExclude: 'without that word; also -from:ana, -in:general',
+  tipExclude: 'without that word; a hyphen also works before from: and in:',
   tipFromExample: 'from:ana',
   tipFrom: 'posts by a person, or from:me',
   tipInExample: 'in:general',
