@@ -9,9 +9,9 @@ _LETTER: Final = re.compile(f"([{_RTL}])|[a-zA-Z\xc0-\u1fff\u3040-\ud7ff]")
 
 _REFERENCE: Final = re.compile(
     rf"@\S+(?:(?: (?:d[aeo]s? )?[A-ZÀ-Þ][a-zß-ɏ]+){{1,4}}(?=[,:]?\s[{_RTL}]))?|(?:#|https?://|www\.)\S+"
-    "|`[^`]*`|[A-Z]{2,}"
+    r"|`[^`]*`|[A-Z]{2,}|\[[xX]\]"
 )
-"""Matches the parts that don't decide the direction: a mention, channel, link, code or acronym.
+"""Matches the parts that don't decide the direction: a mention, channel, link, code, tick or acronym.
 
 A mention includes the capitalized words between it and right-to-left text, as in ``@Ana Souza``.
 """

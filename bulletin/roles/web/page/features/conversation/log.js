@@ -9,6 +9,7 @@ import { say } from '../../basics/sentences.js';
 import { captionOf } from '../../model/caption.js';
 import { isFolded, say as sayOfFolding, unfold } from '../../model/folding.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
+import { withCheckboxes, withTick } from '../../model/formatting/checkboxes.js';
 import { direction, lineDirection } from '../../model/formatting/direction.js';
 import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
@@ -287,6 +288,10 @@ const highlightedUser = (post, { me }) => (post?.mencoes?.includes(me) === false
 
 const isAccepted = (post, { question }) => Boolean(post) && post.seq === question?.accepted;
 
+/** A tick is an edit, which would withdraw an answer's acceptance. Most posts fail the first, cheap test. */
+const mayTick = (post, context) => /\[[ xX]\] /.test(post?.message ?? '') && post.pending?.operation !== 'delete'
+  && !isAccepted(post, context) && Boolean(context.actions(post).edit);
+
 function update(child, row, context) {
   if (row.kind === 'day') patch(child, { textContent: dayName(row.time) }); // yesterday was called today
   if (row.kind === 'beginning') patch(child, { textContent: say(context.isChannel && !context.isGroup ? 'beginChannel' : 'beginPerson', { name: context.name }) });
@@ -313,7 +318,7 @@ function update(child, row, context) {
   names.push(...(post?.mencoes ?? []).map(displayName), text?.includes('@') && `${context.handles}`);
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
-  const version = JSON.stringify([post?.isStandIn, post?.isCut, new Date(row.time * 1000).getTimezoneOffset(),
+  const version = JSON.stringify([mayTick(post, context), post?.isStandIn, post?.isCut, new Date(row.time * 1000).getTimezoneOffset(),
     post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted, isFolded(answered), isByTeacher(answered)], marks, names, channels, hueOf(row.author)]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
@@ -381,18 +386,36 @@ function create(row) {
   return post;
 }
 
+/** The text that a row shows: without its files' lines, and without the mention with which a reply begins. */
+function shownText({ post, entry }, context) {
+  const files = (post ? post.arquivos : entry.files) ?? [];
+  const number = post ? post.responde : entry.reply;
+  const typed = post ? (post.enquete?.pergunta ?? captionOf(post)) : entry.text;
+  const answered = number && context.isChannel ? context.answered(number) : undefined;
+  const [, rest] = splitMention(typed, answered?.user, post);
+  return post && isReminder(post) ? withFullLink(typed) : rest.trim() || files.length ? rest : typed;
+}
+
+const blocksOf = (text, hasTitle) => (hasTitle ? questionBlocks(text) : blocks(text));
+
+/** Ticks or clears a post's checkbox. It starts from the text in the outbox, so that earlier ticks stay. */
+function tickBox(post, box, hasTitle, context) {
+  const { sender, me } = context;
+  const { message: old } = withChanges(post, sender.outbox.changes(), me);
+  const message = withTick(old, box, (each) => blocksOf(shownText({ post: { ...post, message: each } }, context), hasTitle));
+  if (message !== old) sender.change('edit', post, { message });
+}
+
 /** `shown`: the post's files or its poll, if they are there. `oldText`: likewise its text. */
 function content(row, context, shown, oldText) {
   const { post } = row;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
-  const typed = post ? (post.enquete?.pergunta ?? captionOf(post)) : row.entry.text;
-  const answered = number && context.isChannel ? context.answered(number) : undefined;
-  const [, rest] = splitMention(typed, answered?.user, post);
-  const text = post && isReminder(post) ? withFullLink(typed) : rest.trim() || files.length ? rest : typed;
+  const text = shownText(row, context);
   const time = new Date(row.time * 1000);
   const name = displayName(row.author);
   const hasTitle = Boolean(context.question) && !number;
+  const tick = mayTick(post, context) && ((box) => tickBox(post, box, hasTitle, context));
   const note = post?.pending ? { edit: 'editWaiting', delete: 'deleteWaiting' }[post.pending.operation] : post?.edited && 'edited';
   return [
     avatar(row.author),
@@ -407,7 +430,7 @@ function content(row, context, shown, oldText) {
       post && context.isSaved(post) ? element('span', { className: 'pin-mark saved' }, icon(DRAWINGS.savePost), say('saved')) : '',
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
-    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle }, oldText)] : []),
+    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle, tick }, oldText)] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.enquete ? [pollOf(post, context, shown)] : []),
     ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
@@ -466,7 +489,7 @@ function body(text, context, old) {
 
 function formatted(text, context, isUnfolded) {
   const result = element('div', { className: 'text', dir: direction(text), source: text, isUnfolded });
-  const all = context.hasTitle ? questionBlocks(text) : blocks(text);
+  const all = withCheckboxes(blocksOf(text, context.hasTitle));
   const short = isUnfolded ? all : shortened(all);
   const fill = (visible) => {
     result.replaceChildren(...shown(visible, context));
@@ -509,7 +532,7 @@ function shown(all, context, parts = partsFor(context.me, context.people, contex
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
     else if (block.kind === 'quote') result.push(element('blockquote', { dir: direction(block.text) }, ...inside));
     else if (block.kind === 'code') result.push(codeBlock(block, inside));
-    else listFor(block, lists, result).append(item(block, inside));
+    else listFor(block, lists, result).append(item(block, inside, context.tick));
   }
   for (const list of result.filter((each) => each.level >= 0)) list.dir = lineDirection(list.textContent);
   return result;
@@ -532,10 +555,18 @@ function listFor({ mark, depth }, lists, top) {
 }
 
 /** The mark of an item is text, so that it is copied with the rest. */
-function item({ mark, text }, inside) {
+function item({ mark, text, box }, inside, tick) {
   const sign = element('span', { 'aria-hidden': !isNumbered(mark) }, mark);
-  return element('li', { className: '-*'.includes(mark[0]) ? 'dash' : '' }, sign,
-    element('span', { dir: direction(text) }, ...inside));
+  const words = element('span', { dir: direction(text) }, ...inside);
+  if (!box) return element('li', { className: '-*'.includes(mark[0]) ? 'dash' : '' }, sign, words);
+  return element('li', { className: isNumbered(mark) ? 'task' : 'task unnumbered' }, sign, checkbox(box, words.textContent, tick), words);
+}
+
+/** The label widens the target for a finger, and has the typed brackets for copying. Without `tick`, the box is disabled. */
+function checkbox({ index, isTicked, typed }, name, tick) {
+  const input = element('input', { type: 'checkbox', checked: isTicked, disabled: !tick, 'aria-label': name, 'data-action': `tick ${index}` });
+  input.onchange = () => tick({ index, isTicked: input.checked });
+  return element('label', {}, input, element('span', { 'aria-hidden': true }, typed));
 }
 
 const STYLES = Object.entries({ mention: 'mark', named: 'b', code: 'code', bold: 'strong', italic: 'em', struck: 's' });

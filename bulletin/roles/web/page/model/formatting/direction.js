@@ -1,5 +1,5 @@
 // @ts-check
-// A text's direction, ignoring mentions, channels, links, code and acronyms, as in core/formatting/direction.py.
+// A text's direction, ignoring mentions, channels, links, code, ticks and acronyms, as in core/formatting/direction.py.
 
 import { splitFormulas } from './formulas.js';
 
@@ -8,7 +8,7 @@ const RTL = '[\\u05d0-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc]';
 const LETTER = new RegExp(`(${RTL})|[a-zA-Z\\xc0-\\u1fff\\u3040-\\ud7ff]`);
 const REFERENCE = new RegExp(
   `@\\S+(?:(?: (?:d[aeo]s? )?[A-ZÀ-Þ][a-zß-ɏ]+){1,4}(?=[,:]?\\s${RTL}))?|(?:#|https?://|www\\.)\\S+`
-  + '|`[^`]*`|[A-Z]{2,}', 'g');
+  + '|`[^`]*`|[A-Z]{2,}|\\[[xX]\\]', 'g');
 /** Ends the first clause. A quotation in another language may follow, as after 'Translate:'. */
 const CLAUSE_END = /[\n:="?：？]/;
 

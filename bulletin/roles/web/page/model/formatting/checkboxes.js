@@ -1,0 +1,49 @@
+// @ts-check
+// List items that begin with [ ] or [x].
+
+const BOX = /^\[[ xX]\] +(?=\S)/;
+/** What looks like a checkbox in a post's source. It may turn out to be code, or a part of a quote. */
+const CANDIDATE = /\S +\[(?=[ xX]\] )/g;
+
+/**
+ * @typedef {object} Block
+ * @property {string} kind
+ * @property {string} text
+ * @property {any} [masked]
+ * @property {{index: number, isTicked: boolean, typed: string}} [box] `index` counts the boxes before it.
+ */
+
+/**
+ * Moves each item's checkbox from its text into the property `box`.
+ * @param {Block[]} blocks
+ * @returns {Block[]}
+ */
+export function withCheckboxes(blocks) {
+  let index = 0;
+  return blocks.map((block) => {
+    const typed = block.kind === 'item' && block.text.match(BOX)?.[0];
+    if (!typed) return block;
+    const box = { index: index++, isTicked: typed[1] !== ' ', typed };
+    return { ...block, box, text: block.text.slice(typed.length), masked: block.masked?.slice(typed.length) };
+  });
+}
+
+/**
+ * Returns a post's source with one checkbox ticked or cleared. If that changes nothing, it is the same source.
+ * Blocks have no offsets, so it tries the candidates until the right box changes.
+ * @param {string} source
+ * @param {{index: number, isTicked: boolean}} wanted
+ * @param {(source: string) => Block[]} blocksOf Returns the blocks that the page shows for a source.
+ */
+export function withTick(source, { index, isTicked }, blocksOf) {
+  /** @param {string} text */
+  const stateIn = (text) => withCheckboxes(blocksOf(text)).find(({ box }) => box?.index === index)?.box?.isTicked;
+  if (stateIn(source) !== !isTicked) return source;
+  // Each earlier box is a candidate too.
+  for (const candidate of [...source.matchAll(CANDIDATE)].slice(index)) {
+    const at = candidate.index + candidate[0].length;
+    const changed = `${source.slice(0, at)}${isTicked ? 'x' : ' '}${source.slice(at + 1)}`;
+    if (changed !== source && stateIn(changed) === isTicked) return changed;
+  }
+  return source;
+}
