@@ -79,7 +79,8 @@ class Channel:
     """A conversation. Its messages are read from the archive while they are iterated.
 
     :param default_name: its name on the board unless the operator chooses one, if that differs from ``name``.
-    :param guests: the keys of the guests who can read it.
+    :param members: the keys of the people who are in it.
+    :param is_for_everybody: whether nobody can leave it.
     """
 
     name: str
@@ -87,4 +88,5 @@ class Channel:
     topic: str = ""
     is_archived: bool = False
     default_name: str = ""
-    guests: frozenset[str] = frozenset()
+    members: frozenset[str] = frozenset()
+    is_for_everybody: bool = False

@@ -68,14 +68,15 @@ class PlannedChannel:
     :param original: its name in the export.
     :param source: a digest of everything that is written to it. Only an import with the same digest can resume it.
     :param first: the time of its oldest post, like ``last`` for the newest.
-    :param guests: the keys in the export of the guests who can read it.
+    :param members: the keys in the export of the people who are in it.
     """
 
     name: str
     original: str
     topic: str
     is_archived: bool
-    guests: frozenset[str] = frozenset()
+    members: frozenset[str] = frozenset()
+    is_for_everybody: bool = False
     source: str = ""
     posts: int = 0
     replies: int = 0
@@ -125,7 +126,9 @@ class Plan:
                 self.omissions[Omission.SKIPPED_CHANNELS] += 1
                 continue
             topic = clean_name(channel.topic, TOPIC_BYTES_MAX)
-            planned = PlannedChannel(name, channel.name, topic, channel.is_archived, channel.guests)
+            planned = PlannedChannel(
+                name, channel.name, topic, channel.is_archived, channel.members, channel.is_for_everybody
+            )
             digest = blake2b(f"{self.is_private} {topic}".encode(), digest_size=16)
             for message in channel.messages:
                 self._add_message(planned, message, digest)

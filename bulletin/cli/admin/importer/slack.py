@@ -133,15 +133,15 @@ class _Listing(NamedTuple):
     purpose: str
     is_private: bool
     is_archived: bool
+    is_general: bool
 
 
 def _listing(entry: Node) -> _Listing:
     id_, name = _name(entry, "id"), _name(entry, "name")
     topic, purpose = (_text(_node(entry.get(field)), "value") for field in ("topic", "purpose"))
     is_private = any(map(entry.get, ("is_private", "is_im", "is_mpim")))
-    return _Listing(
-        id_, name, _folded(name or id_), topic, purpose, is_private, entry.get("is_archived") is True
-    )
+    is_archived, is_general = (entry.get(flag) is True for flag in ("is_archived", "is_general"))
+    return _Listing(id_, name, _folded(name or id_), topic, purpose, is_private, is_archived, is_general)
 
 
 def _external_url(file: Node) -> str:
@@ -207,11 +207,11 @@ class SlackExport:
         self._channel_names: Final[dict[str, str]] = {}
 
     def channels(self) -> list[Channel]:
-        listed, guests = [], {}
+        listed, members = [], {}
         for entry in self._index(_CHANNELS):
             listed.append(_listing(entry))
-            members = map(self._user, map(str, _list(entry.get("members"))))
-            guests[listed[-1].folder] = frozenset(each.key for each in members if each.is_guest)
+            people = map(self._user, map(str, _list(entry.get("members"))))
+            members[listed[-1].folder] = frozenset(each.key for each in people)
         private = {_listing(entry).folder for name in _PRIVATE_LISTS for entry in self._index(name)}
         private |= {each.folder for each in listed if each.is_private}
         public = {each.folder: each for each in listed if each.name and each.folder not in private}
@@ -229,7 +229,8 @@ class SlackExport:
                 self._messages(self._days[folder]),
                 self._topic(each),
                 each.is_archived,
-                guests=guests[folder],
+                members=members[folder],
+                is_for_everybody=each.is_general,
             )
             for folder, each in public.items()
         ]

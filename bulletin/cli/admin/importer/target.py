@@ -88,6 +88,10 @@ class Target:
         person = self.people.get(name)
         return person is None or (person.has_password and not person.is_removed)
 
+    def is_guest(self, author: Author) -> bool:
+        person = self.people.get(author.name)
+        return author.is_guest if person is None else person.is_guest
+
     def fills_existing(self, plan: Plan, channel: PlannedChannel) -> bool:
         """Return whether a channel's history goes into the board's unused first channel."""
         return channel.name == self.progress.unused and not plan.is_private

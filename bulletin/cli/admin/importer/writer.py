@@ -11,7 +11,7 @@ from bulletin.cli.admin.importer.plan import Plan, PlannedChannel
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import describe_refusal
 from bulletin.core.board.content.attachments import piece_count
-from bulletin.core.board.settings import BANNED, DISPLAY_NAME, MEMBER, ROLE
+from bulletin.core.board.settings import BANNED, DISPLAY_NAME, FOR_EVERYBODY, JOINING, MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
@@ -81,10 +81,9 @@ class Writer:
                 OPERATOR, name, channel.source, channel.posts, channel.topic, is_private, channel.is_archived
             )
             await self.require([create])
-        if not done:
-            readers = channel.authors if is_private else self._guests_in(channel)
-            members = filter(self._target.can_be_member, sorted(readers - self._inactive))
-            await self.require(SetSetting(OPERATOR, ROLE, name, user, MEMBER) for user in members)
+        # A channel without posts is finished once it exists. Enrolling again would readmit those who have left it.
+        if not (done or self._target.is_finished(channel)):
+            await self._enrol(channel)
         batch: list[Timed] = []
         length = 0
         for number, reply, post in self._plan.spool.posts(name, done or 0):
@@ -105,10 +104,35 @@ class Writer:
                 await self._send_posts(batch)
                 batch, length = [], 0
 
+    async def _enrol(self, channel: PlannedChannel) -> None:
+        users = channel.authors if self._plan.is_private else self._guests_in(channel)
+        if self._target.settings.get(JOINING) and not self._plan.is_private:
+            if channel.is_for_everybody:
+                await self.require([SetSetting(OPERATOR, FOR_EVERYBODY, channel.name, value=True)])
+            else:
+                users = users | self._members_in(channel)
+        # The board's first channel already has an owner, who may be one of these.
+        await self.require(
+            SetSetting(OPERATOR, ROLE, channel.name, user, MEMBER, only_higher=True)
+            for user in filter(self._target.can_be_member, sorted(users - self._inactive))
+        )
+
     def _guests_in(self, channel: PlannedChannel) -> set[str]:
         """Return the imported guests who were members of a channel. Having once written there is not enough."""
-        authors = self._target.unclaimed_authors(self._plan) if channel.guests else ()
-        return {each.name for each in authors if any(person.key in channel.guests for person in each.people)}
+        return {
+            author.name
+            for author in self._target.unclaimed_authors(self._plan)
+            if any(person.is_guest and person.key in channel.members for person in author.people)
+        }
+
+    def _members_in(self, channel: PlannedChannel) -> set[str]:
+        """Return the authors who had joined a channel, except guests, to whom a role would give access."""
+        return {
+            author.name
+            for author in self._plan.authors.values()
+            if any(person.key in channel.members for person in author.people)
+            and not self._target.is_guest(author)
+        }
 
     async def _send_posts(self, batch: Sequence[Timed]) -> None:
         while batch:

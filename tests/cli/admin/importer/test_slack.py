@@ -44,6 +44,48 @@ class SlackTests(ImportCase):
             self.administer("settings", channel="turma")["settings"]["papel"], {"fabi": "membro"}
         )
 
+    def switch_joining_on(self):
+        self.administer("set", setting="politica", value="convite")
+        self.administer("set", setting="adesao", value=True)
+
+    def roster(self, channel):
+        return self.administer("settings", channel=channel)["settings"]["papel"]
+
+    def test_with_joining_people_are_in_the_channels_that_they_had_joined(self):
+        self.switch_joining_on()
+        gone = {"id": "U3", "name": "fabi", "deleted": True}
+        files = workspace(said(0, "oi"), said(1, "tchau", "U2"), said(2, "oi", "U3"))
+        files["channels.json"][0]["members"] = ["U1", "U3", "U9"]
+        files["channels.json"].append({"id": "C2", "name": "todos", "is_general": True, "members": ["U1"]})
+        self.imports(self.zip(files | {"users.json": [*USERS, gone]}))
+        self.assertEqual((self.roster("turma"), self.roster("todos")), ({"dora.lima": "membro"}, {}))
+        listed = self.administer("public_channels")["channels"]
+        self.assertEqual([each["name"] for each in listed if each["for_everybody"]], ["todos"])
+
+    def test_member_who_is_a_guest_on_the_board_gets_no_channel(self):
+        self.token("bia")
+        self.switch_joining_on()
+        self.administer("set", setting="visitante", which="bia", value=True)
+        files = workspace(said(0, "oi"), said(1, "oi", "U2"))
+        files["channels.json"][0]["members"] = ["U1", "U2"]
+        self.imports(self.zip(files), "--names", self.write("names.txt", "edu = bia"))
+        self.assertEqual(self.roster("turma"), {"dora.lima": "membro"})
+
+    def test_repeated_import_readmits_nobody_even_to_a_channel_without_posts(self):
+        self.switch_joining_on()
+        guest = {"id": "U3", "name": "fabi", "is_restricted": True}
+        files = workspace(said(0, "oi"), said(1, "oi", "U3")) | {"users.json": [*USERS, guest]}
+        files["channels.json"].append({"id": "C2", "name": "vazio"})
+        for channel in files["channels.json"]:
+            channel["members"] = ["U1", "U3"]
+        self.imports(self.zip(files))
+        for channel in "turma", "vazio":
+            self.assertEqual(self.roster(channel).keys(), {"dora.lima", "fabi"})
+            for user in self.roster(channel):
+                self.administer("set", setting="papel", channel=channel, which=user, value=None)
+        self.imports(self.zip(files))
+        self.assertEqual((self.roster("turma"), self.roster("vazio")), ({}, {}))
+
     def test_text_is_converted_once_with_names_for_ids(self):
         mention = rich_text({"type": "user", "user_id": "U2"}, {"type": "text", "text": " oi"})
         alert = {"subtype": "bot_message", "username": "CI", "attachments": [{"text": "falhou <@U1>"}]}
