@@ -25,17 +25,17 @@ def is_reachable(settings: BoardSettings, user: str, channel: str, time: float) 
 
 
 def reached_by_handle(settings: BoardSettings, handle: str, channel: str, time: float) -> list[str]:
-    """Return those of a handle's people who can read a channel.
-
-    A post's author stays among them. Otherwise their absence would identify an anonymous one.
-    """
+    """Return those of a handle's people who can read a channel."""
     return [
         user for user in settings.handles.people_in(handle) if is_reachable(settings, user, channel, time)
     ]
 
 
 def mentioned_users(settings: BoardSettings, found: Mentions, channel: str, time: float) -> tuple[str, ...]:
-    """Return the sorted names that a post stores. If they are too many, the typed ones come first."""
+    """Return the sorted names that a post stores. If they are too many, the typed ones come first.
+
+    The author stays among a handle's people. Otherwise their absence would identify an anonymous one.
+    """
     if not found.handles:
         return found.stored
     users = dict.fromkeys(found.stored)

@@ -158,13 +158,13 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
     everyone, consumed = False, 0
     for at_sign in islice(at_signs.finditer(prose), MENTIONS_MAX):
         start = at_sign.end()
-        if start < consumed:  # this @ is part of the previous name
-            continue
         typed = prose[start : start + NAME_BYTES_MAX + _LOOKAHEAD]
         # Some programs write accents as separate characters.
         rest = typed if is_legacy else compose_start(typed)
-        handle = "" if is_legacy else _handle_at(rest, names)
-        handles[handle] = None
+        if handle := "" if is_legacy else _handle_at(rest, names):
+            handles[handle] = None
+        if start < consumed:  # this @ is part of the previous name
+            continue
         ends = name_ends(rest)
         if rest != typed and not ends:  # an old name may be stored like that
             ends = [end for end in name_ends(typed) if not is_normalized("NFC", typed[:end])]
@@ -178,4 +178,4 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
         else:
             if _WORD.match(rest) and not handle:
                 unknown[_first_word(rest[: NAME_BYTES_MAX + 1])] = None
-    return Mentions(frozenset(users), everyone, tuple(unknown), tuple(filter(None, handles)))
+    return Mentions(frozenset(users), everyone, tuple(unknown), tuple(handles))

@@ -151,6 +151,11 @@ class ReachTests(HandleCase):
         self.put("root", "ana")
         self.assertEqual(self.check("@oncall p99")["alcancados"], ["ana", "root"])
 
+    def test_name_that_contains_a_handle_does_not_capture_it(self):
+        self.do("root", "set", setting="apelido", value="bia @oncall")
+        self.say("@bia @oncall disk full")
+        self.assertEqual(self.mentions(), ["ana", "caio", "root"])
+
     def test_webhook_and_poll_reach_it(self):
         self.do("bia", "create_webhook", **HERE, name="alerts", key=HOOK_KEY)
         self.done("hook", **HERE, user="alerts", token=HOOK_KEY, message="@oncall disk full")
