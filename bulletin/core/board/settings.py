@@ -279,7 +279,7 @@ JOINING: Final = declare("adesao joining", Scope.BOARD, Key.NONE, TRUE,
 JOINING_USED: Final = declare("adesao_usada", Scope.BOARD, Key.NONE, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.EITHER,
     first_level=27)
-"""`JOINING` has been on, so a role in a public channel may be one that no owner has approved."""
+"""`JOINING` or `FOR_EVERYBODY` was once set, so a role in a public channel may lack an owner's approval."""
 
 HANDLE: Final = declare("mencoes_coletivas handles", Scope.BOARD, Key.OTHER, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.LATER,

@@ -8,7 +8,15 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.handlers.arrivals import record_join
-from bulletin.core.board.settings import JOINING, JOINING_USED, NOTIFY, NOTIFY_NONE, ROLE, STARRED_CHANNEL
+from bulletin.core.board.settings import (
+    FOR_EVERYBODY,
+    JOINING,
+    JOINING_USED,
+    NOTIFY,
+    NOTIFY_NONE,
+    ROLE,
+    STARRED_CHANNEL,
+)
 from bulletin.core.board.state import BoardState
 
 
@@ -18,6 +26,8 @@ def _remember_use(board: BoardState, _actor: Actor, change: SettingChange, _prev
 
 
 on_change(JOINING, ChangeRule(effect=_remember_use))
+# A switch to joining begins with these marks, and may be interrupted after it has enrolled people.
+on_change(FOR_EVERYBODY, ChangeRule(effect=_remember_use))
 
 
 def finish_joining(board: BoardState, actor: Actor, channel: str, user: str) -> None:

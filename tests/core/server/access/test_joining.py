@@ -206,6 +206,13 @@ class SwitchTests(JoiningCase):
         self.switch(is_on=False)
         self.assertEqual((self.unread("caio"), self.roster()["ana"]), ((2, [call]), "membro"))
 
+    def test_roles_from_an_interrupted_switch_open_nothing_unnoticed(self):
+        self.change("root", "para_todos", channel="avisos")
+        self.add("root", "caio")
+        self.assertEqual(self.do("bia", "preview_change", **HERE, private=True)["staying_members"], ["caio"])
+        self.mark("caio")
+        self.assertEqual(self.channels_of("caio"), set())
+
     def test_board_that_never_switched_keeps_its_rules(self):
         self.add("bia", "ana", "caio")
         self.assertNotIn("aderidos", self.own("ana"))

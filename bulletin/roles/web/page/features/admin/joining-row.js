@@ -59,6 +59,7 @@ function channelTicks(board, channels) {
 
 /**
  * People get their roles before a channel becomes joinable, because joining would mark its posts as read.
+ * The new marks come first, because they tell the board that the roles which follow have no owner's approval.
  * After an interruption, everything can be repeated.
  * @param {Admin} admin
  * @param {Set<string>} forEverybody
@@ -67,16 +68,20 @@ function channelTicks(board, channels) {
 async function applyChoice(admin, forEverybody, progress) {
   const { user, account: { board } } = admin;
   const channels = await fetchPublicChannels();
+  const setMarks = async (/** @type {boolean} */ value) => {
+    for (const { name: channel, for_everybody: isMarked } of channels) {
+      if (isMarked === value || forEverybody.has(channel) !== value) continue;
+      await insist(() => write('set', { user, channel, setting: 'para_todos', value }));
+    }
+  };
+  await setMarks(true);
   const becomingJoinable = channels.filter(({ name, joinable }) => !joinable && !forEverybody.has(name));
   for (let start = 0; start < becomingJoinable.length; start += CHANNELS_AT_ONCE) {
     progress.textContent = say('progress', { done: start + 1, total: becomingJoinable.length });
     const batch = becomingJoinable.slice(start, start + CHANNELS_AT_ONCE);
     await Promise.all(batch.map(({ name }) => enrolRecentAuthors(board, name)));
   }
-  for (const { name: channel, for_everybody: isMarked } of channels) {
-    const value = forEverybody.has(channel);
-    if (value !== isMarked) await insist(() => write('set', { user, channel, setting: 'para_todos', value }));
-  }
+  await setMarks(false);
   if (!board.hasJoining) await admin.set('adesao', true);
 }
 
