@@ -5,11 +5,18 @@ from random import Random
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.gates import REVISION
+from bulletin.core.board.handlers.accounts import LOGIN, NewToken
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import CODE_BY_WIRE_NAME
 from tests.core.board.command_builders import Driver, login
 from tests.equipment.linearizability.board_model import BoardModel
+
+
+def first_login(user, key=""):
+    token = NewToken(b"", b"verifier", user.encode().hex(), "", 1e10, token_id(key))
+    return user, AuthMethod.UNAUTHENTICATED, LOGIN.draft("", token)
 
 
 class ComparisonCase(SynchronousTestCase):

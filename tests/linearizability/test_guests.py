@@ -1,8 +1,8 @@
 """Tests that the model and the state machine agree on who is a guest, and on what guests may write."""
 
 from bulletin.core.board.access.links import LinkKind
-from bulletin.core.board.commands import AuthMethod, token_id
-from bulletin.core.board.handlers.accounts import CREATE_CHANNEL, LOGIN, ChannelKind, NewToken
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.handlers.accounts import CREATE_CHANNEL, ChannelKind
 from bulletin.core.board.handlers.group_conversations import OPEN_GROUP, GroupMembers
 from bulletin.core.board.handlers.marks import PIN, REACT, Pin, Reaction
 from bulletin.core.board.handlers.posts import PUBLISH, SEND
@@ -12,14 +12,9 @@ from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK, WebhookChange
 from bulletin.core.errors import Reason
 from bulletin.core.operations.people import CreateLink
 from bulletin.core.operations.spaces import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles, SpaceChannel
-from tests.linearizability.comparison_case import ComparisonCase
+from tests.linearizability.comparison_case import ComparisonCase, first_login
 
 MEMBERS, NEWCOMERS = ("ana", "bia", "caio", "dora"), ("edu", "fabi", "gil")
-
-
-def first_login(user, key=""):
-    token = NewToken(b"", b"verifier", user.encode().hex(), "", 1e10, token_id(key))
-    return user, AuthMethod.UNAUTHENTICATED, LOGIN.draft("", token)
 
 
 def random_writes(rng):

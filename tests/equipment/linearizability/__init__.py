@@ -29,7 +29,7 @@ from the documentation. It shares only value types with :mod:`bulletin.core.boar
     thread_model, anonymity_model        for threads and polls; for anonymous questions
     report_model, contact_model          for reports; for who may write privately
     space_model, trash_model             for spaces; for the trash
-    guest_model                          for what guests may not write
+    guest_model, joining_model           for what guests may not write; for joining public channels
     waiting_model                        for scheduled posts
     link_model, retry_model              for links; for retries
     request_content, command_kinds       its own translation of requests into commands, and their numbers

@@ -553,7 +553,8 @@ class Accounts:
         """Drop a deleted channel's settings, except those that record its deletion, its last post and its being a group's."""
         self.links.forget_channel(channel)
         for setting, subject, which in list(self.values):
-            if subject == channel and setting not in ("removido", "apagado_ate", "grupo"):
+            is_level = (setting, which) == ("avisos", channel)
+            if is_level or (subject == channel and setting not in ("removido", "apagado_ate", "grupo")):
                 del self.values[setting, subject, which]
 
     def apply_login(
@@ -605,7 +606,8 @@ class Accounts:
     def store_setup_choices(self, setup: NewToken, channel: str) -> None:
         """Store a setup's further settings, and revoke the webhooks if it says so."""
         for setting, value in setup.setup_settings:
-            self.set(SettingChange(setting, channel if setting == "anuncios" else "", "", value), 0.0)
+            subject = channel if setting in ("anuncios", "para_todos") else ""
+            self.set(SettingChange(setting, subject, "", value), 0.0)
         for key in list(self.values) if setup.revokes_webhooks else ():
             if key[0] == "gancho" or (key[0] == "ficha" and self.is_legacy_token(*key[1:])):
                 del self.values[key]
@@ -670,6 +672,8 @@ class Accounts:
             self.values.pop(
                 ("fios" if change.setting == "anuncios" else "anuncios", change.subject, ""), None
             )
+        elif change.setting in ("adesao", "para_todos") and change.value:
+            self.values["adesao_usada", "", ""] = True
         elif change.setting == "senha":
             self._revoke(change.subject, ("ficha", "lido", "bloqueado", *PREFERENCES))
         elif change.setting == "banido" and change.value:

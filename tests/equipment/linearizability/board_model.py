@@ -53,6 +53,7 @@ from bulletin.core.operations.threads import (
 )
 from bulletin.core.operations.webhooks import ListWebhooks
 from bulletin.core.wire.publications import Published
+from tests.equipment.linearizability import joining_model
 from tests.equipment.linearizability.account_model import (
     OWN_SETTINGS,
     USER_SETTINGS,
@@ -1350,6 +1351,7 @@ class BoardModel:
             expected |= {"sossego": get("sossego", user) or "", "pausa": get("pausa", user)}
             expected["seguindo"] = self.threads.following.get(user, {})
             expected["lido_fios"] = self.threads.positions.get(user, {})
+            expected |= joining_model.own_settings(self.accounts, user, list(filter(self._kind_of, known)))
         elif expected["senha"]:
             expected |= dict.fromkeys(("lido", "ficha", "avisos", "seguindo", "lido_fios"))
             expected |= dict.fromkeys(("bloqueado", "conversa_silenciada", "sossego", "pausa"))

@@ -16,6 +16,7 @@ from bulletin.core.board.handlers.posts import PostEdit
 from bulletin.core.board.handlers.spaces import RosterChange
 from bulletin.core.board.handlers.threads import ThreadFlag
 from bulletin.core.board.handlers.webhooks import WebhookChange
+from tests.equipment.linearizability import joining_model
 from tests.equipment.linearizability.account_model import RANKS, Accounts, Requester
 from tests.equipment.linearizability.command_kinds import CommandKind
 from tests.equipment.linearizability.retry_model import findings_of
@@ -51,7 +52,7 @@ class Contact:
             return is_pupil and self._needs_teacher(SettingChange.unpack(command.payload))
         if command.kind in _ABOUT_A_POST:
             return self._forbids_amendment(command)
-        return (is_pupil and self._enrols(command)) or self._forbids_writing(command)
+        return (is_pupil and self._enrols(requester, command)) or self._forbids_writing(command)
 
     def _forbids_writing(self, command: Command) -> bool:
         match command.kind:
@@ -80,15 +81,18 @@ class Contact:
             return not self._may_talk({command.target, findings_of(command).author})
         return self.has_post(command.target, change.seq) and self._is_read_only(command.target)
 
-    def _enrols(self, command: Command) -> bool:
+    def _enrols(self, requester: Requester, command: Command) -> bool:
         if command.kind in (CommandKind.CREATE_CHANNEL, CommandKind.CREATE_SPACE):
             return True
         if not self.has_roster(command):
             return False
         if command.kind == CommandKind.SET_ROLES:
-            return any(
-                self._promotes(command.target, *each) for each in RosterChange.unpack(command.payload).roles
-            )
+            channel, roles = command.target, dict(RosterChange.unpack(command.payload).roles)
+            if roles.keys() == {requester.user} and joining_model.may_add(
+                self.accounts, requester, channel, roles
+            ):
+                return False
+            return any(self._promotes(channel, *each) for each in roles.items())
         if command.kind == CommandKind.JOIN_LINK:
             return JoinLinkChange.unpack(command.payload).days > 0
         return command.kind == CommandKind.ADD_SPACE_CHANNEL

@@ -12,6 +12,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.joining import JoinLinkChange, UsedLink
 from bulletin.core.board.handlers.spaces import NewSpace, NewSpaceChannel, RosterChange
 from bulletin.core.errors import Code
+from tests.equipment.linearizability import joining_model
 from tests.equipment.linearizability.account_model import Accounts, Requester
 from tests.equipment.linearizability.command_kinds import CommandKind
 
@@ -147,9 +148,10 @@ class Spaces:
             SettingChange("papel", space, user, role, roster.keeps_webhooks) for user, role in roles.items()
         ]
         only_leaves = requester.is_authenticated and roles == {requester.user: None}
-        if not (only_leaves or self.accounts.moderates(requester, space)):
-            return Code.FORBIDDEN
-        if not all(self.accounts.can_set(requester, change) for change in changes):
+        may_assign = (only_leaves or self.accounts.moderates(requester, space)) and all(
+            self.accounts.can_set(requester, change) for change in changes
+        )
+        if not (may_assign or joining_model.may_add(self.accounts, requester, space, roles)):
             return Code.FORBIDDEN
         refused = None if only_leaves else self._mute_refusal(requester, space, command.time)
         roles = self._without_blockers(requester, space, roles)
@@ -286,6 +288,7 @@ class Spaces:
             change = attrs.evolve(change, subject=space)
         elif space and change.setting == "papel" and (change.value or change.which != requester.user):
             accounts.set(SettingChange("barrado", space, change.which, None if change.value else True), time)
+        joining_model.apply_effects_before(accounts, requester, change)
         accounts.set(change, time)
         if change.setting == "anonimas" and change.value:
             accounts.values["silencio_oculto", channel, ""] = True

@@ -1,4 +1,7 @@
-"""A client that invites guests, demotes members and ends their access, while they keep trying everything."""
+"""A client that invites guests, demotes members and ends their access, while they keep trying everything.
+
+It also switches joining on and off, because a new guest must lose the channels that they have joined.
+"""
 
 from typing import Final
 
@@ -6,11 +9,16 @@ from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import (
+    FOR_EVERYBODY,
     GUEST,
     GUEST_UNTIL,
     INVITE_ONLY,
+    JOINING,
     MAY_INVITE,
     MEMBER,
+    NOTIFY,
+    NOTIFY_ALL,
+    NOTIFY_NONE,
     POLICY,
     PRIVATE,
     PURPOSE,
@@ -33,6 +41,7 @@ from bulletin.core.operations.feed import ListChanges
 from bulletin.core.operations.people import CreateLink, ListPeople, OpenGroup
 from bulletin.core.operations.replies import LoggedIn
 from bulletin.core.operations.settings import SetSetting, ShowSettings
+from bulletin.core.operations.spaces import SetRoles
 from bulletin.core.operations.table import Query, Write
 from tests.equipment.simulation.board_tier.clients import CHANNELS, GROUP_USERS, Call
 from tests.equipment.simulation.board_tier.space_workload import MARK, SPACES, TEACHER, SpaceClient
@@ -96,6 +105,10 @@ class GuestClient(SpaceClient):
                 SetSetting(user="", what=GUEST_UNTIL, which=user, value=rng.choice((_PAST, _FUTURE, None))),
                 SetSetting(user="", what=ROLE, channel=channel, which=user, value=rng.choice((MEMBER, None))),
                 SetSetting(user="", what=PRIVATE, channel=PUBLIC[1], value=rng.choice((True, None, None))),
+                SetSetting(user="", what=JOINING, value=rng.choice((True, True, True, None))),
+                SetSetting(
+                    user="", what=FOR_EVERYBODY, channel=channel, value=rng.choice((True, None, None))
+                ),
             )
         )
 
@@ -109,6 +122,9 @@ class GuestClient(SpaceClient):
             Send(user, others[0], "oi"),
             OpenGroup(user, others),
             PinPost(user, channel, 1),
+            *[SetRoles(user, channel, members=(rng.choice((user, user, others[0])),))] * 2,
+            SetSetting(user, ROLE, channel, user),
+            SetSetting(user, NOTIFY, which=channel, value=rng.choice((NOTIFY_ALL, NOTIFY_NONE))),
             SetSetting(user, TOPIC, channel, value="assunto"),
             History(level, PageQuery(StreamKind.CHANNEL, channel, None, None, None, 20)),
             ShowSettings(level, user, rng.choice((channel, ""))),
