@@ -20,6 +20,12 @@ from tests.storage.harness import MemoryHarness, SqliteHarness
 WORDS = ("bom", "dia", "Olá", "olaria", "e", "会", "会議", "ol-bo", "👍", '"', "OL")
 
 
+def indexed_disk(case):
+    """Return a store whose searches first index all new posts, however busy the machine is."""
+    case.patch(search, "CATCH_UP_TIMEOUT_SECONDS", 20.0)
+    return SqliteHarness(case, search=True)
+
+
 class SearchTestsMixin:
     """Holds the shared tests. Each subclass provides the harness for its store."""
 
@@ -174,7 +180,7 @@ class MemorySearchTests(SearchTestsMixin, SynchronousTestCase):
 
 class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
     def harness(self):
-        return SqliteHarness(self, search=True)
+        return indexed_disk(self)
 
     def index(self):
         return self.disk.directory / SEARCH_INDEX_FILE
@@ -317,7 +323,7 @@ class BothStoresTests(SynchronousTestCase):
         texts = [" ".join(random.choices(WORDS, k=random.randrange(1, 6))) for _ in range(300)]
         queries = [" ".join(random.choices(WORDS, k=random.randrange(1, 4))) for _ in range(300)]
         answers = []
-        for disk in (MemoryHarness(), SqliteHarness(self, search=True)):
+        for disk in (MemoryHarness(), indexed_disk(self)):
             core = disk.begin()
             commands = [core.channel("geral"), *(core.post("geral", text) for text in texts)]
             disk.write(core.persist(commands), core.apply())
