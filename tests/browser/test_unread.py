@@ -92,13 +92,19 @@ class UnreadTests(BrowserCase):
         ana.find("#newest.up").click()
         self.wait_for_unread("#prova", 0)
 
-        self.publish("geral", ["1 " + "word " * 3000 + "@ana look " + "word " * 3000])
-        self.wait_for_unread("#geral", 1)
-        self.go("#geral")
-        self.wait_for_unread("#geral", 0)
-        name = "const { top } = list.querySelector('mark').getBoundingClientRect();"
-        ana.expect(lambda: ana.run(f"{name} return top > 0 && top < innerHeight")).to_equal(True)
+        self.page.write("channel", **self.bia, channel="alta")
+        self.check_channel_opens_at_the_name("geral", "1 " + "word " * 3000 + "@ana look " + "word " * 3000)
+        # This post is taller than the screen, but too short to be folded.
+        self.check_channel_opens_at_the_name("alta", "1 " + "line\n" * 60 + "@ana look")
         self.check_mention_in_a_wide_table_is_read_only_when_its_column_was_seen()
+
+    def check_channel_opens_at_the_name(self, channel, text):
+        self.publish(channel, [text])
+        self.wait_for_unread(f"#{channel}", 1)
+        self.go(f"#{channel}")
+        self.wait_for_unread(f"#{channel}", 0)
+        name = "const { top } = list.querySelector('mark').getBoundingClientRect();"
+        self.ana.expect(lambda: self.ana.run(f"{name} return top > 0 && top < innerHeight")).to_equal(True)
 
     def check_mention_in_a_wide_table_is_read_only_when_its_column_was_seen(self):
         ana, cells = self.ana, [f"column{number}" for number in range(40)]

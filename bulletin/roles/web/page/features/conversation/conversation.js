@@ -228,15 +228,15 @@ export class Conversation {
         else this.toBeginning().catch(ignoreRefusal);
       }
       this.moved();
-      if (number || readTo !== null) this.#showUnfoldedMention(number);
+      if (number || readTo !== null) this.#showMention(number);
     });
   }
 
-  /** Scrolls to the reader's name, if the view opens at a post that had it folded away. No other post is skipped. */
-  #showUnfoldedMention(linked) {
+  /** Scrolls to the reader's name, if the view opens at a post that has it below the screen. No other post is skipped. */
+  #showMention(linked) {
     const { board, reading } = this;
     const seq = linked ?? this.posts.items.find((post) => board.unread.has(post))?.seq;
-    if (!reading.unfolded.has(seq)) return;
+    if (!reading.awaitsName(seq)) return;
     this.log.toMention(`post ${seq}`);
     this.moved();
   }

@@ -35,8 +35,6 @@ export class Reading {
   #held = null;
   /** @type {Map<number, {hasBeginning: boolean, hasName: boolean}>} What was seen of the unread mentions. */
   #sights = new Map();
-  /** @type {Set<number>} The posts that were unfolded because their shortened text lacked the user's name. */
-  unfolded = new Set();
 
   /**
    * @param {object} conversation
@@ -142,16 +140,19 @@ export class Reading {
     const before = this.log.sightOf(key);
     const hidesName =
       before.isShortened && before.mention === undefined && (post.todos || namesUser(post, this.board.user));
-    if (hidesName) {
-      this.log.unfoldText(key);
-      this.unfolded.add(post.seq);
-    }
+    if (hidesName) this.log.unfoldText(key);
     const { beginning, mention } = hidesName ? this.log.sightOf(key) : before;
     const sight = this.#sights.get(post.seq) ?? { hasBeginning: false, hasName: false };
     sight.hasBeginning ||= beginning;
     sight.hasName ||= mention ?? true;
     this.#sights.set(post.seq, sight);
     return sight.hasBeginning && sight.hasName;
+  }
+
+  /** @param {number} seq Whether the screen has shown this mention's beginning, but not yet the user's name. */
+  awaitsName(seq) {
+    const sight = this.#sights.get(seq);
+    return Boolean(sight?.hasBeginning && !sight.hasName);
   }
 
   /** @param {string | undefined} key Whether this row is an unread mention whose beginning is above the screen, unseen. */
