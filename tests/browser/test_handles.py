@@ -31,8 +31,8 @@ class HandleTests(BrowserCase):
         ana.console_errors()  # The login has first tried the name without a password.
         ana.menu_entry("#open-board").click()
         ana.find("#handle-name").send_keys("@OnCall", Keys.ENTER)
-        ana.find("#handle-picker").send_keys("bia,")
-        ana.expect_text("#handle .chips ul").to_contain("bia")
+        ana.find("#handle-picker").send_keys("bia,colleague0,")
+        ana.expect_text("#handle .chips ul").to_contain("colleague0")
         ana.find("#handle footer button").click()
         ana.wait_until_gone("#handle[open]")
         ana.expect_text("#handles bdi").to_equal("@oncall")
@@ -44,6 +44,10 @@ class HandleTests(BrowserCase):
         ana.find("#text").send_keys(Keys.ENTER, "the disk is full", Keys.ENTER)
         ana.wait_for_posts(["@oncall the disk is full"])
         ana.set_viewport(390, 780)
+        ana.find("#list b .handle").click()
+        ana.expect_text("#handle .chips ul").to_contain("bia")
+        ana.press(Keys.ESCAPE)  # Nothing was changed, so nothing asks about discarding it.
+        ana.wait_until_gone("#handle[open]")
         ana.find("#list b .handle").click()
         ana.find("#handle .chips li button").click()
         ana.find("#handle-picker").send_keys("ana,")

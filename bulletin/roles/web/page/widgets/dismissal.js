@@ -15,7 +15,7 @@ const say = sentenceTable({
 
 const RETYPED_LENGTH_MAX = 20; // a name or a number is not worth a question
 /** A picker turns what is typed or pasted into people, groups to tick, and entries that name nobody. */
-const LISTED = '.picker :is(li:not([role=option]), [type=checkbox])';
+const LISTED = '.picker :is(li:not([role=option], .saved), [type=checkbox])';
 
 /** @type {Map<HTMLInputElement | HTMLTextAreaElement, string>} The fields that had the focus, and their first text. */
 const originals = new Map();

@@ -59,8 +59,7 @@ class HandleDialog {
     this.#list.hidden = mayChange;
     this.#list.replaceChildren(
       ...people.map((user) => element('li', {}, avatar(user), element('bdi', {}, displayName(user)))));
-    this.picker.clear();
-    this.picker.add(...people);
+    this.picker.clear(people);
     // Most people only look who is on duty, and a phone's keyboard would cover that.
     if (mayChange && !people.length) this.picker.input.focus();
   };

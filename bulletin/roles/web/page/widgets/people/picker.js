@@ -41,6 +41,8 @@ const PROBLEMS_SHOWN = 50;
 export class PeoplePicker {
   /** @type {Set<string>} */
   #chosen = new Set();
+  /** @type {Set<string>} Those who were chosen before the dialog opened, so that closing it loses nothing. */
+  #saved = new Set();
   /** @type {Map<string, 'unknown' | 'partial' | 'ambiguous' | 'status'>} The entries that name no single person. */
   #problems = new Map();
   /** @type {string[]} */
@@ -107,8 +109,10 @@ export class PeoplePicker {
     return [...this.#chosen].filter((user) => !this.#isLeftOut(user));
   }
 
-  clear() {
-    this.#chosen.clear();
+  /** @param {string[]} [saved] The people of a stored list, who start as chosen. */
+  clear(saved = []) {
+    this.#chosen = new Set(saved);
+    this.#saved = new Set(saved);
     this.#problems.clear();
     this.#staff.clear();
     this.#table = {};
@@ -117,12 +121,6 @@ export class PeoplePicker {
     this.#failure = '';
     this.#search.update(null);
     this.input.value = '';
-    this.#show();
-  }
-
-  /** @param {string[]} users */
-  add(...users) {
-    for (const user of users) this.#chosen.add(user);
     this.#show();
   }
 
@@ -370,7 +368,10 @@ export class PeoplePicker {
       const name = displayName(user);
       const properties = { type: 'button', className: 'plain', tabIndex: -1, title: user, 'aria-label': say('remove', { name }), onclick: () => this.remove(user) };
       return element('li', {}, element('button', properties, element('bdi', {}, name), icon(CLOSE)));
-    }, (/** @type {HTMLElement} */ chip, /** @type {{key: string}} */ { key }) => chip.classList.toggle('left-out', this.#isLeftOut(key)));
+    }, (/** @type {HTMLElement} */ chip, /** @type {{key: string}} */ { key }) => {
+      chip.classList.toggle('left-out', this.#isLeftOut(key));
+      chip.classList.toggle('saved', this.#saved.has(key));
+    });
     this.#loadRemoved().catch(ignoreFailure);
     this.#showReport();
     this.#suggest();
