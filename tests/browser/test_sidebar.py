@@ -63,6 +63,10 @@ class SidebarTests(BrowserCase):
         wait_for_texts(laptop, "#starred bdi", ["bia"])
         laptop.find("#channels [href='#project-27']")
 
+        laptop.run("document.getElementById('lists').scrollTop = 1e6")
+        laptop.find("#filter").send_keys("project")
+        laptop.expect(lambda: laptop.run(IS_IN_SIGHT, laptop.find("#channels a"))).to_be_true()
+
     def test_long_space_lists_its_channels_vertically_and_has_a_queue_on_a_teams_board(self):
         channels = [
             {"title": "Announcements", "kind": "announcements"},

@@ -42,7 +42,10 @@ export class Sidebar {
     this.showStar = offerStar(board);
     this.showAllRead = offerAllRead(board, find('all-read'), sender);
     const filter = find('filter');
-    filter.oninput = () => this.show();
+    filter.oninput = () => {
+      this.show();
+      if (filter.value) find('lists').scrollTop = 0; // the first results may be above the screen
+    };
     filter.onblur = () => this.show();
     find('side').onkeydown = (event) => {
       if (event.key === 'Enter' && event.target === filter && filter.value) this.#openBestMatch();
