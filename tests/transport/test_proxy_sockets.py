@@ -175,8 +175,8 @@ class SubscriptionTests(ProxyTestCase):
             return self.back.counters.cut and self.back.subscribers == 1
 
         await self.until(cut)
-        # Subscriptions that were received before the disconnect are still counted for a moment.
-        self.assertLessEqual(peak_topics, 2 * TOPICS_PER_CONNECTION_MAX)
+        # The count also includes the topic that exceeded the limit, and the other subscriber's.
+        self.assertLessEqual(peak_topics, TOPICS_PER_CONNECTION_MAX + 2)
         self.assertEqual(self.back.topics, 1)
         publisher.send_multipart([b"geral", b"x"])
         self.assertEqual(await self.heard(subscriber), [[b"geral", b"x"]])
