@@ -15,7 +15,10 @@ BACKLOG_BYTES_MAX: Final = 64 * MIB
 """The memory for the requests at one step. Once it is used up, each webhook still gets an equal share of it."""
 
 REQUEST_OVERHEAD_BYTES: Final = 32 * KIB
-"""What a request counts for apart from its content. That also leaves most connections to the page."""
+"""The memory that is charged for each request in addition to its body.
+
+It also bounds the number of waiting requests, so that most connections stay free for the page.
+"""
 
 
 def _semaphore(places: int) -> RequestWindow:

@@ -1,4 +1,4 @@
-"""Who is in a public channel, on a board where people join their channels.
+"""The membership of public channels, on a board where people join their channels.
 
 A public channel is *joinable* while `JOINING` is on, the board is invite-only, and the channel is not
 `FOR_EVERYBODY`. Its members are those with a role. Joining gives no access, since everybody can read and post

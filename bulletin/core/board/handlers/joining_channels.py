@@ -1,4 +1,4 @@
-"""What joining or leaving a public channel changes besides the role.
+"""The side effects of joining and leaving a public channel.
 
 :mod:`bulletin.core.board.access.joinable` says which channels are joinable, and who may join them.
 """

@@ -78,7 +78,7 @@ class TypedFilter:
 
 @value
 class Exclusions:
-    """What a search leaves out. One match is enough to drop a post.
+    """The negated terms of a search. A post that matches any of them is excluded.
 
     :param words: normalised whole words, or sequences of them, as for :func:`spellings_in`.
     :param partners: the users whose private conversation with the caller is left out.

@@ -109,7 +109,7 @@ def extract_filters(
 
 
 class _Names(NamedTuple):
-    """What ``from:`` and ``in:`` have named."""
+    """The operands of the filters ``from:`` and ``in:``."""
 
     authors: set[str]
     channels: set[str]

@@ -68,7 +68,7 @@ class _Run(NamedTuple):
 
 
 type _Marks = tuple[str, str]
-"""What is written before and after a run."""
+"""The opening and the closing delimiter of a styled run of text."""
 
 
 def to_post(marked: str, name_of: Callable[[str], str | None] = lambda _: None) -> str:
