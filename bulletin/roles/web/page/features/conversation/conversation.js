@@ -507,6 +507,7 @@ export class Conversation {
     const context = {
       me, people, channels: board.labels(name), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
       sender: this.sender,
+      here: name,
       handles: name[0] === '#' ? handleNames() : [],
       isGroup: board.isGroup(name),
       answered: (number) => this.answered(number),

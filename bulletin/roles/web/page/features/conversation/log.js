@@ -182,6 +182,19 @@ export class Log {
   /** Shows these rows. What the reader looks at doesn't move. */
   show(rows, context) {
     this.#keepPlace(() => this.#draw(rows, context));
+    if (!this.loadingPreviews && !this.list.querySelector('.linked')) return;
+    this.loadingPreviews ??= import('./link-previews.js').then(({ LinkPreviews }) => {
+      this.previews = new LinkPreviews(context.sender.board, this.list, (draw) => this.#drawPreviews(draw));
+    }, console.warn);
+    this.previews?.show();
+  }
+
+  /** Previews come after the first look, and must not push the new posts that it showed out of view. */
+  #drawPreviews(draw) {
+    const line = this.list.querySelector('.new');
+    const isFirstLook = this.following && this.list.lastChild === this.lastAtStart && line && this.#top(line) >= 0;
+    this.#keepPlace(draw);
+    if (isFirstLook) this.start();
   }
 
   #keepPlace(draw) {
@@ -214,6 +227,7 @@ export class Log {
   /** The first look at a conversation: the newest posts, or the first new one if not all new ones fit. */
   start() {
     this.toEnd();
+    this.lastAtStart = this.list.lastChild;
     const line = this.list.querySelector('.new');
     if (!line || this.#top(line) >= 0) return;
     this.scroller.scrollTop += this.#top(line) - this.height() / 5;
@@ -327,7 +341,7 @@ function update(child, row, context) {
   if (child.wasStandIn) child.querySelector('.files')?.remove(); // an excerpt may lack some files
   child.wasStandIn = post?.isStandIn;
   const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
-  setChildren(child, [...content(row, context, files, child.querySelector('.text')), ...(actions && !post.deleted ? [actions] : [])]);
+  setChildren(child, [...content(row, context, files, child.querySelector('.text'), child.querySelector('.linked')), ...(actions && !post.deleted ? [actions] : [])]);
   namePost(child);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
 }
@@ -406,8 +420,8 @@ function tickBox(post, box, hasTitle, context) {
   if (message !== old) sender.change('edit', post, { message });
 }
 
-/** `shown`: the post's files or its poll, if they are there. `oldText`: likewise its text. */
-function content(row, context, shown, oldText) {
+/** `shown`: the post's files or its poll, if they are there. `oldText` and `oldBox`: likewise its text, and its `linkBox`. */
+function content(row, context, shown, oldText, oldBox) {
   const { post } = row;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
@@ -417,6 +431,7 @@ function content(row, context, shown, oldText) {
   const hasTitle = Boolean(context.question) && !number;
   const tick = mayTick(post, context) && ((box) => tickBox(post, box, hasTitle, context));
   const note = post?.pending ? { edit: 'editWaiting', delete: 'deleteWaiting' }[post.pending.operation] : post?.edited && 'edited';
+  const words = post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle, tick }, oldText)] : [];
   return [
     avatar(row.author),
     element('header', {},
@@ -430,9 +445,10 @@ function content(row, context, shown, oldText) {
       post && context.isSaved(post) ? element('span', { className: 'pin-mark saved' }, icon(DRAWINGS.savePost), say('saved')) : '',
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
-    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle, tick }, oldText)] : []),
+    ...words,
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.enquete ? [pollOf(post, context, shown)] : []),
+    ...words.flatMap((each) => linkBox(each, context, oldBox)),
     ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
     ...(post && context.linkToReplies(post) ? [replies(post, context)] : []),
@@ -440,6 +456,12 @@ function content(row, context, shown, oldText) {
       ? [element('p', { className: 'state muted' }, ...waitingLabel(() => context.sender.cancel(row.entry)))]
       : []),
   ];
+}
+
+/** If a text links to posts of this board, returns the box in which `link-previews.js` shows them. */
+function linkBox(text, { here }, old) {
+  const links = [...text.querySelectorAll('a:not([target])')].filter(({ hash }) => /\/\d/.test(hash));
+  return links.length ? Object.assign(old ?? element('div', { className: 'linked' }), { links, here }) : [];
 }
 
 /** One line of the post that this one answers. */
