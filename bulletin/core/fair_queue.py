@@ -6,13 +6,21 @@ from typing import Any, Final
 
 
 class FairQueue[T]:
-    """A queue in which keys take turns. With several keys per item, later ones share the first's turns."""
+    """A queue in which keys take turns, so that one busy client can't delay the others.
+
+    An item may have several keys, such as an account and then one of its connections. The accounts take
+    turns. Within the turns of one account, its connections take turns. So an account gains nothing by opening
+    more connections.
+    """
 
     __slots__ = ("_lanes", "_length")
 
     def __init__(self) -> None:
         self._lanes: Final[OrderedDict[object, Any]] = OrderedDict()
-        """A deque for each last key and a `FairQueue` for any other. None is empty, and the first is next."""
+        """Each key's waiting items, in the order of the keys' turns. An empty lane is deleted.
+
+        A lane is a deque, or a nested `FairQueue` if its items have further keys.
+        """
         self._length = 0
 
     def __len__(self) -> int:

@@ -36,7 +36,11 @@ SECRET_LENGTH_MIN: Final = 32
 def derive(
     secret: str, purpose: Literal["state", "pkce", "nonce", "token", "verifier", "unsubscribe"]
 ) -> str:
-    """Derive one of a login's values from its random secret, in hexadecimal. None reveals another."""
+    """Derive one of a login's values from its random secret, in hexadecimal.
+
+    The hash is one-way and differs by purpose. So somebody who sees one value, such as the ``state`` in an
+    address, can compute neither the secret nor the values for the other purposes.
+    """
     return blake2b(secret.encode(), person=purpose.encode(), digest_size=24).hexdigest()
 
 

@@ -76,4 +76,5 @@ def authors_page(
         cursor = post_key(board.streams.by_name[posts[-1].stream].number, posts[-1].seq)
     if isinstance(query, ListUserPosts) and query.masks_erased:
         posts = [mask_receiver(board, post) for post in posts]
-    return UserPosts(tuple(posts), cursor > 0, cursor=cursor)  # type: ignore[arg-type]  # a Post is encoded alike
+    # A stored `Post` has the same wire encoding as a `Published`, so the reply takes it unconverted.
+    return UserPosts(tuple(posts), cursor > 0, cursor=cursor)  # type: ignore[arg-type]

@@ -80,7 +80,8 @@ def _home_reply(board: StateMachine, request: Request, page: HomePage) -> Home:
         if settings.get(THREADED, name)
     }
     staff = {name: staff_history(board, name) for name in channels}
-    posts: Any = [as_quote(complete_post(board, post)) for post in page.posts]  # A Post is encoded alike.
+    # A stored `Post` has the same wire encoding as a `Published`, so the reply takes it unconverted.
+    posts: Any = [as_quote(complete_post(board, post)) for post in page.posts]
     questions = [
         Question(post, summarize_thread(settings, post, replies, staff[post.stream]), time)
         for post, replies, time in zip(posts, page.replies, page.times, strict=False)

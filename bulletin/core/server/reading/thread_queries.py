@@ -82,8 +82,9 @@ def thread_list(board: StateMachine, query: Query, found: ThreadPage, page: Hist
     ]
     if isinstance(query, ListUnanswered):  # A mark may have been removed during the read.
         threads = [(post, summary) for post, summary in threads if summary.waiting_since]
+    # A stored `Post` has the same wire encoding as a `Published`, so the reply takes it unconverted.
     return ThreadList(
-        tuple(post for post, _ in threads),  # type: ignore[misc]  # a Post is encoded alike
+        tuple(post for post, _ in threads),  # type: ignore[misc]
         page.more,
         threads=tuple(summary for _, summary in threads),
         # The feed needs no moderators.
