@@ -1,8 +1,8 @@
 """The logic of the broker, without I/O: it distributes requests to servers and retries them until answered.
 
 All requests of one turn of the reactor go to one server in one message, and those of the next turn go to the
-next server. Only large requests and grouped writes go straight to the leader. If the servers are busy,
-requests are queued fairly between client connections.
+next server. Only large requests, and those that are marked for the leader, go straight to the leader. If the
+servers are busy, requests are queued fairly between client connections.
 
 If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
 Two servers may therefore work on the same request, but deduplication by id lets it take effect only once.
@@ -286,7 +286,7 @@ class Dispatcher:
 
     def _first_rotation(self, request: PendingRequest, ready: list[ServerConnection]) -> int:
         """Return the rotation that selects a new request's server: usually the current one."""
-        # Large and grouped writes go straight to the leader. Only a leader reports a term.
+        # Large and marked requests go straight to the leader. Only a leader reports a term.
         if request.size >= LARGE_REQUEST_BYTES or GROUPED_MARK in request.body:
             leader = max(ready, key=attrgetter("term"))
             if leader.term:

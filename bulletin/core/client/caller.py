@@ -183,7 +183,7 @@ class Caller:
         id: str | None = None,  # noqa: A002 - the field's name on the wire
         token: str | None = None,
         retries_overload: bool = True,
-        is_grouped: bool = False,
+        is_for_leader: bool = False,
     ) -> None:
         """Send a request.
 
@@ -193,7 +193,8 @@ class Caller:
         :param token: a token to send instead of :attr:`token`, for a request on behalf of another user.
         :param retries_overload: False to finish at the first ``sobrecarregado``, on behalf of somebody who
             retries by themselves.
-        :param is_grouped: whether the write has already waited for a group commit.
+        :param is_for_leader: whether the broker should choose the leader. The leader assumes that such a
+            write has already waited for a group commit.
         :raises ValueError: a text in the request contains lone surrogates.
         """
         if self.closed:
@@ -203,7 +204,12 @@ class Caller:
         token = self.token if token is None else token
         now = self._now()
         body = request_codec.write(
-            request, clock=self.clock.tick(), timestamp=now.wall, id=id_, token=token, is_grouped=is_grouped
+            request,
+            clock=self.clock.tick(),
+            timestamp=now.wall,
+            id=id_,
+            token=token,
+            is_for_leader=is_for_leader,
         )
         is_read = isinstance(request, Query)
         if refusal is None and (self._reads if is_read else len(self._calls) - self._reads) >= CALLS_MAX:

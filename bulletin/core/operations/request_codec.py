@@ -75,7 +75,8 @@ class DecodedRequest:
     :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
     :param request: the request, or the refusal if it is invalid.
     :param token: the sender's authentication token, or None.
-    :param is_grouped: whether the sender has already delayed the write for a group commit.
+    :param is_for_leader: whether the sender has asked the broker to choose the leader. For a write, this
+        also means that the sender has already delayed it for a group commit.
     """
 
     header: Header
@@ -84,7 +85,7 @@ class DecodedRequest:
     sent: int | float | str | None
     request: Write | Query | Refusal
     token: str | None = None
-    is_grouped: bool = False
+    is_for_leader: bool = False
 
 
 def _read_as_token_holder(operation: Operation, fields: dict[str, Any]) -> Write | Query:
@@ -223,7 +224,7 @@ def write(
     timestamp: float,
     id: str | None = None,  # noqa: A002 - the field's name on the wire
     token: str | None = None,
-    is_grouped: bool = False,
+    is_for_leader: bool = False,
     dialect: Dialect = Dialect.NATIVE,
     encoding: Encoding = Encoding.MSGPACK,
 ) -> bytes:
@@ -239,7 +240,7 @@ def write(
         inner["id"] = id
     if token is not None:
         inner["ficha"] = token
-    if is_grouped:
+    if is_for_leader:
         inner["agrupado"] = True
     header = Header(dialect, encoding, operation_of(request).name_in(dialect))
     return encode_envelope(header, inner, clock, timestamp)

@@ -128,7 +128,7 @@ class RequestRouter:
             return []
         if not isinstance(request.operation, Write):
             return [request]
-        has_waited = request.attempt > 1 or request.incoming.is_grouped
+        has_waited = request.attempt > 1 or request.incoming.is_for_leader
         delay = 0.0 if has_waited else request.operation.commit_delay()
         return self.group_commit.submit(request, request.id, name, delay, now.monotonic)
 

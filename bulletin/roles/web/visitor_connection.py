@@ -57,7 +57,7 @@ class VisitorConnection(BoardConnection):
             for each in released:
                 each.callback(None)
             await turn
-            return await super()._call(request, id_, token, is_grouped=released != [turn], **options)
+            return await super()._call(request, id_, token, is_for_leader=released != [turn], **options)
         finally:
             self._writes.remove(turn)
 

@@ -47,11 +47,11 @@ class RequestTests(SynchronousTestCase):
         (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(C)
         self.assertEqual((retry.id, retry.attempt), (first.id, 2))
 
-    def test_grouped_write_goes_to_the_leader(self):
+    def test_marked_request_goes_to_the_leader(self):
         for server, term in ((A, 0), (B, 2), (C, 0)):
             self.harness.heartbeat(server, term=term)
         reaction = React("ana", False, "geral", 1, "👍", False)
-        body = request_codec.write(reaction, clock=1, timestamp=0.0, is_grouped=True)
+        body = request_codec.write(reaction, clock=1, timestamp=0.0, is_for_leader=True)
         for _ in range(3):
             self.harness.send_request(content=body)
         self.assertEqual(len(self.harness.pop_requests(B)), 3)

@@ -14,7 +14,7 @@ class GroupCommitTests(WebTestCase):
     def record(self, body):
         incoming = request_codec.read(body)
         if isinstance(incoming.request, Write):
-            self.sent.append((incoming.request.user, incoming.is_grouped))
+            self.sent.append((incoming.request.user, incoming.is_for_leader))
         return b""
 
     def save_positions(self, *users):
