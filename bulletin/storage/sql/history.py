@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing
-from itertools import chain, islice
+from functools import partial
 from typing import Any, Final
 
 import apsw
@@ -14,12 +14,11 @@ from bulletin.core.board.reading.history import (
     ConversationSide,
     HistoryPage,
     PageQuery,
-    build_page,
+    build_stream_page,
     conversation_sides,
     merge_conversation,
-    seq_range,
 )
-from bulletin.core.board.reading.seq_ranges import gaps, range_of
+from bulletin.core.board.reading.seq_ranges import range_of
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, RowDamaged, decode_post, decode_posts, post_key
 from bulletin.storage.sql.people import inboxes_written_by
@@ -71,23 +70,13 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
         if stream is None:
             return HistoryPage((), more=False)
         removed, _ = read_removed(connection, stream.number)
-        whole = seq_range(attrs.evolve(query, gone=max(query.gone, removed), limit=CLOCK_MAX), stream.seq)
-        skipped, limit = (query.skipped or {}).get(query.stream, ()), query.limit
-        runs = gaps(skipped, whole.first, whole.last)
-        more = sum(map(len, runs)) > limit
-        if whole.first <= whole.last and range_of(skipped, whole.last) and not (more and query.forward):
-            runs.append(range(whole.last, whole.last + 1))  # It tells a reader how far it has got.
-            limit += 1
-        ordered = runs if query.forward else [run[::-1] for run in reversed(runs)]
-        posts = chain.from_iterable(
-            _read_run(connection, cursors, stream.number, run[:limit], query) for run in ordered
-        )
-        page = build_page(islice(posts, limit), query, more=more)
+        read_run = partial(_read_run, connection, cursors, stream.number, query)
+        page = build_stream_page(query, removed, stream.seq, read_run)
         return add_quoted(connection, stream.number, page) if query.with_quotes else page
 
 
 def _read_run(
-    connection: apsw.Connection, cursors: ExitStack, number: int, seqs: range, query: PageQuery
+    connection: apsw.Connection, cursors: ExitStack, number: int, query: PageQuery, seqs: range
 ) -> Iterator[Post]:
     keys = sorted((post_key(number, seqs[0]), post_key(number, seqs[-1])))
     rows: Any = connection.execute(_SELECT_POSTS + ("" if query.forward else _BACKWARD), keys)

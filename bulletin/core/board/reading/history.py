@@ -15,7 +15,7 @@ merged.
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from heapq import merge
-from itertools import islice
+from itertools import chain, islice
 from operator import attrgetter
 from typing import Final
 
@@ -25,9 +25,9 @@ from bulletin.core.board.content.polls import votes_bytes
 from bulletin.core.board.content.reactions import counts_bytes, reactions_bytes
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.search import SearchQuery, TypedFilter
-from bulletin.core.board.reading.seq_ranges import Ranges
+from bulletin.core.board.reading.seq_ranges import Ranges, gaps, range_of
 from bulletin.core.board.reading.staff_history import StaffHistory
-from bulletin.core.limits import PAGE_BYTES_MAX
+from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.core.value_class import value
 
 QUOTES_MAX: Final = 100
@@ -303,6 +303,27 @@ def build_page(
     if not query.forward:
         kept.reverse()
     return HistoryPage(tuple(kept), more or truncated)
+
+
+def build_stream_page(
+    query: PageQuery, removed: int, head: int, read_run: Callable[[range], Iterable[Post]]
+) -> HistoryPage:
+    """Build a page of a channel or an inbox, wherever its posts are stored.
+
+    :param removed: the ``seq`` up to which the stream's posts are gone.
+    :param head: the ``seq`` of its newest post.
+    :param read_run: returns the posts that have these consecutive numbers, in the same order.
+    """
+    whole = seq_range(attrs.evolve(query, gone=max(query.gone, removed), limit=CLOCK_MAX), head)
+    skipped, limit = (query.skipped or {}).get(query.stream, ()), query.limit
+    runs = gaps(skipped, whole.first, whole.last)
+    more = sum(map(len, runs)) > limit
+    if whole.first <= whole.last and range_of(skipped, whole.last) and not (more and query.forward):
+        runs.append(range(whole.last, whole.last + 1))  # It tells a reader how far it has got.
+        limit += 1
+    ordered = runs if query.forward else [run[::-1] for run in reversed(runs)]
+    posts = chain.from_iterable(read_run(run[:limit]) for run in ordered)
+    return build_page(islice(posts, limit), query, more=more)
 
 
 def merge_conversation(
