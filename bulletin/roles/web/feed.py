@@ -3,6 +3,10 @@
 The web role has no credentials. Each poll carries those of its listeners, and the servers address the events. A publication
 only makes the next poll come sooner, so a lost one delays an event and loses nothing.
 
+A poll normally waits for a read barrier. The poll for a new post needs none: it asks the leader for a local
+read, and the reply's clock shows whether that server had the post. If it hadn't, the reply is dropped, and a
+poll with a barrier follows.
+
 The more listeners there are, the further apart are the polls. Checking a token costs about a tenth of writing
 to its stream.
 """
@@ -24,7 +28,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.operations.basics import PRESENCE_INTERVAL_SECONDS
 from bulletin.core.operations.feed import ONLINE_SECONDS_MAX, PRESENT_MAX, Changes, Delivery, ListChanges
 from bulletin.core.operations.table import ReadLevel
-from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
+from bulletin.core.wire.publications import WAKE_UP_NAME, ChangeNotice, Heads, Publication, Published
 from bulletin.roles.rendering.renderer import Renderer
 from bulletin.roles.web.post_events import PostEvent
 from bulletin.roles.web.presence import OnlineUsers
@@ -37,13 +41,15 @@ IDLE_POLL_SECONDS: Final = 2.0
 MERGE_SECONDS: Final = 1.0
 """Changes other than new posts cause a poll at most this often, so that a crowd's reactions share an event."""
 
-POLL_SECONDS_MIN: Final = 0.005
+POLL_SECONDS_MIN: Final = 0.002
+"""The shortest time between two polls, so that the posts of a burst share one."""
+
 POLL_SECONDS_PER_LISTENER: Final = 0.0001
-"""Polls are this far apart, which is about three times what a write to a stream costs."""
+"""Polls are also at least this far apart, which is about three times what a write to a stream costs."""
 
 BUSY_POLL_SECONDS_PER_EVENT: Final = 0.004
 BUSY_POLL_SECONDS_MAX: Final = 0.05
-"""After a poll with many events, the next one waits longer, so that more posts share it and its writes."""
+"""Each event after a poll's first delays the next poll, so that more posts share that poll and its writes."""
 
 CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
@@ -79,6 +85,14 @@ class Subscription:
     sees_presence: bool = False
     written_at: float = float("-inf")
     present_until: float = float("-inf")
+
+
+def _clock_of_post(publication: Published | Heads) -> int:
+    """Return the Lamport clock of the post that a publication announces, or 0 if it doesn't tell one."""
+    if isinstance(publication, Published):
+        return publication.clock
+    # The number in any other head is a ``seq``.
+    return next((head.seq for head in publication.heads if head.stream == WAKE_UP_NAME), 0)
 
 
 def _masks(changes: Changes) -> list[int]:
@@ -147,6 +161,10 @@ class ChangeFeed:
         """The guests among the listeners of the latest poll, including those whom it has admitted."""
         self._heads: Final[dict[str, int]] = {}
         """The last post of each stream that a publication has announced. Beacons repeat them."""
+        self._announced_clock = 0
+        """The highest clock of a post that was announced since the latest poll began, or 0."""
+        self._needs_barrier = False
+        """Whether the next poll must be linearizable. A new listener's login may be newer than any post."""
         self._polled_at = self._answered_at = float("-inf")
         self._merged_at = float("-inf")
         """When the latest poll for changes other than new posts is or was due."""
@@ -165,6 +183,7 @@ class ChangeFeed:
             raise Refusal(Code.OVERLOADED)
         admitted: Deferred[str | None] = Deferred()
         self._admissions.append((credential, admitted))
+        self._needs_barrier = True
         self._poll_at(self._seconds() + (0 if is_urgent else MERGE_SECONDS))
         return await admitted
 
@@ -178,6 +197,7 @@ class ChangeFeed:
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
+        self._needs_barrier = True
         subscription.cursor = self._cursor
         if subscription.consumer is None:
             self._page_credentials[subscription.credential, subscription.stream.account] += 1
@@ -212,6 +232,7 @@ class ChangeFeed:
                 self._merged_at = max(now, self._merged_at + MERGE_SECONDS)
             self._poll_at(self._merged_at)
         elif isinstance(publication, Published | Heads):
+            self._announced_clock = max(self._announced_clock, _clock_of_post(publication))
             for head in publication.heads if isinstance(publication, Heads) else (publication,):
                 if self._heads.get(head.stream) != head.seq:
                     self._heads[head.stream] = head.seq
@@ -219,8 +240,8 @@ class ChangeFeed:
 
     def _poll_at(self, time: float) -> None:
         """Make sure that a poll begins at about this time, or after the one in progress."""
-        pause = POLL_SECONDS_MIN + POLL_SECONDS_PER_LISTENER * len(self._subscriptions)
-        time = max(time, self._polled_at + max(pause, self._busy_pause))
+        pause = max(POLL_SECONDS_MIN, POLL_SECONDS_PER_LISTENER * len(self._subscriptions), self._busy_pause)
+        time = max(time, self._polled_at + pause)
         if time >= self._due_at:
             return
         self._due_at = time
@@ -230,6 +251,7 @@ class ChangeFeed:
 
     def _poll(self) -> None:
         now, self._due_at = self._seconds(), float("inf")
+        announced, self._announced_clock = self._announced_clock, 0
         if not (self._subscriptions or self._admissions):
             self._cursor, self.clock = "", None
             self._heads.clear()
@@ -237,8 +259,6 @@ class ChangeFeed:
         self._is_polling, self._polled_at = True, now
         due = [one for one in self._subscriptions if one.consumer is None and one.present_until <= now]
         due = sorted(due, key=attrgetter("present_until"))[:PRESENT_MAX]
-        for subscription in due:
-            subscription.present_until = now + PRESENCE_INTERVAL_SECONDS
         subscriptions = list(dict.fromkeys((*due, *self._subscriptions)))
         admissions, self._admissions = self._admissions, []
         credentials = (
@@ -246,8 +266,11 @@ class ChangeFeed:
             *(credential for credential, _ in admissions),
         )
         cursor = self._cursor if subscriptions else ""
+        # Only a post from after the previous poll proves that a server is not behind the cursor.
+        is_local = self.clock is not None and announced > self.clock and not self._needs_barrier
+        self._needs_barrier = False
         request = ListChanges(
-            ReadLevel.LINEARIZABLE,
+            ReadLevel.LOCAL if is_local else ReadLevel.LINEARIZABLE,
             cursor=cursor,
             listeners=credentials,
             present=len(due),
@@ -256,9 +279,9 @@ class ChangeFeed:
             attention=True,
             online=self._online_seconds(now),
         )
-        self._link.call(
-            request, partial(self._polled, request, subscriptions, [admitted for _, admitted in admissions])
-        )
+        waiting = [admitted for _, admitted in admissions]
+        polled = partial(self._polled, request, announced, subscriptions, waiting)
+        self._link.call(request, polled, is_for_leader=is_local)
 
     def _online_seconds(self, now: float) -> int:
         unknown = now - self._online_known_at
@@ -269,6 +292,7 @@ class ChangeFeed:
     def _polled(
         self,
         request: ListChanges,
+        announced_clock: int,
         subscriptions: list[Subscription],
         admissions: list[Deferred[str | None]],
         finished: FinishedCall,
@@ -280,8 +304,15 @@ class ChangeFeed:
                 changes if isinstance(changes, Refusal) else Refusal(Code.TIMED_OUT), admissions
             )
             return
+        if request.level is ReadLevel.LOCAL and (changes.cursor_clock or 0) < announced_clock:
+            # The server may be behind, so its reply must close no stream and move no cursor.
+            self._needs_barrier = True
+            self._poll()
+            return
+        for subscription in subscriptions[: request.present]:
+            subscription.present_until = self._polled_at + PRESENCE_INTERVAL_SECONDS
         events = sum(len(delivery.events) for delivery in changes.deliveries)
-        self._busy_pause = min(BUSY_POLL_SECONDS_PER_EVENT * events, BUSY_POLL_SECONDS_MAX)
+        self._busy_pause = min(BUSY_POLL_SECONDS_PER_EVENT * (events - 1), BUSY_POLL_SECONDS_MAX)
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
         self._answered_at, self.clock = self._seconds(), changes.cursor_clock
         self.guests = frozenset(map(changes.users.__getitem__, changes.guests))
