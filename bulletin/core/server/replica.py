@@ -44,6 +44,7 @@ from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.interfaces import ServerTransport
 from bulletin.core.server.reading.reads import Reads
 from bulletin.core.server.reading.table_barriers import TableBarriers
+from bulletin.core.server.reading.unwritten import UnwrittenOutcomes
 from bulletin.core.store.interface import OpenedStore
 
 if TYPE_CHECKING:
@@ -143,7 +144,8 @@ class Replica:
             stored.clock,
             self.board.settings,
         )
-        self.reads: Final = Reads(self.log, self.board, context.finished)
+        self._unwritten: Final = UnwrittenOutcomes(board)
+        self.reads: Final = Reads(self.log, self.board, self._unwritten, context.finished)
         self.table_barriers: Final = TableBarriers(self.log)
         self.membership_manager: Final = MembershipManager(
             self.log,
@@ -172,7 +174,6 @@ class Replica:
         self._retry_at = now.monotonic + FETCH_BEFORE_RETRY_SECONDS
 
         self._applied_term = opened.term
-        self._unwritten: list[Outcome] = []
         self._unwritten_bytes = 0
         self._unwritten_since: float | None = None
         self._has_only_small_writes = True
@@ -353,7 +354,7 @@ class Replica:
 
     def _record_outcome(self, outcome: Outcome, command: bytes, now: Instant) -> int:
         """Queue an outcome for the tables, the open pages and the head beacons, and return its weight."""
-        self._unwritten.append(outcome)
+        self._unwritten.outcomes.append(outcome)
         self._has_only_small_writes = self._has_only_small_writes and _is_small_write(outcome)
         try:
             self.journal.record(index_of(outcome.position), outcome)
@@ -370,7 +371,7 @@ class Replica:
         """
         store, earlier = self._context.store, self._earlier_failure
         # These rows may be acknowledged, and a rescue can't replay them from a remote log.
-        complete = (each for each in self._unwritten if index_of(each.position) < entry.index)
+        complete = (each for each in self._unwritten.outcomes if index_of(each.position) < entry.index)
         rows = tuple(row for outcome in complete for row in outcome.rows)
         store.write(WriteBatch(rows, before), self._applied_term, lambda: None)
         servers = {member.name for member in self.membership.members}
@@ -443,8 +444,8 @@ class Replica:
             or self._unwritten_bytes >= WRITE_BATCH_BYTES
         ):
             return
-        applied = self.board.write_batch(self._unwritten)
-        self._unwritten, self._unwritten_bytes, self._unwritten_since = [], 0, None
+        applied = self.board.write_batch(self._unwritten.drain())
+        self._unwritten_bytes, self._unwritten_since = 0, None
         self._has_only_small_writes = True
         done = partial(self._context.dispatch, self._on_written, applied)
         self._context.store.write(applied, self._applied_term, done)

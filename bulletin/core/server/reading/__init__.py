@@ -4,6 +4,7 @@
 
     reads, read_queue               make a read wait for the entries that it must reflect; refuse an excess
     table_barriers                  the same wait for programs that read the tables, as a backup does
+    unwritten                       the newest posts, which are not in the tables yet
     queries, read_access            resolves a query from memory or the database; who may ask it
     search_filters, search_dates    parse the filters of a search, and their dates
     staffing                        finds the classes that lack a teacher

@@ -5,9 +5,9 @@ dissertation, section 6.4):
 
 1. The log provides a *barrier*, the read index that this server must have applied. Reads that arrive while a
 barrier is pending share the next one.
-2. Lists and settings are answered from memory.
-3. Pages are read from the tables, once these contain every entry that was applied when the permissions were
-checked.
+2. Lists and settings are answered from memory. So are pages whose posts all still wait to be written.
+3. Other pages are read from the tables, once these contain every entry that was applied when the permissions
+were checked.
 
 A local read starts at step 2. Its page may lack new posts, but it waits until the tables contain all applied
 edits and deletions, because the permissions in memory don't cover removed texts, such as those of a deleted
@@ -88,6 +88,7 @@ from bulletin.core.server.reading.read_access import REPLY_BUILDERS, TableQuery
 from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.reading.thread_queries import thread_list
 from bulletin.core.server.reading.unread_queries import count_reply, unread_reply
+from bulletin.core.server.reading.unwritten import UnwrittenOutcomes
 from bulletin.core.server.request_steps import Read, Request
 
 _QUERIES_WITH_SUMMARIES: Final = (
@@ -151,9 +152,12 @@ class Reads:
     :param finished: receives each request with its result.
     """
 
-    def __init__(self, log: Log, board: StateMachine, finished: list[tuple[Request, Any]]) -> None:
+    def __init__(
+        self, log: Log, board: StateMachine, unwritten: UnwrittenOutcomes, finished: list[tuple[Request, Any]]
+    ) -> None:
         self._log = log
         self._board = board
+        self._unwritten = unwritten
         self._finished = finished
         self._applied = 0
         self._written = 0
@@ -224,7 +228,7 @@ class Reads:
         while budget and self._unresolved:
             reading = self._unresolved.take()
             reading.table_query = self._resolve(reading)
-            if reading.table_query is None:
+            if reading.table_query is None or self._answer_from_buffer(reading):
                 # It was answered, or now waits for a barrier.
                 budget = 0 if isinstance(reading.request.operation, _SLOW_OPERATIONS) else budget - 1
             else:
@@ -236,6 +240,14 @@ class Reads:
                 self._finish(reading, reading.request.refusal(Code.OVERLOADED))
         self._has_queued = any(self._queues)
         return [(reading, reading.table_query) for reading in started if reading.table_query is not None]
+
+    def _answer_from_buffer(self, reading: PendingRead) -> bool:
+        """Answer a read if none of its posts has been written to the tables yet. Return whether it was answered."""
+        query = reading.table_query
+        page = self._unwritten.page(query) if isinstance(query, PageQuery) else None
+        if page is not None:
+            self._finish(reading, self._reply(reading, page))
+        return page is not None
 
     def _queue_for_tables(self, reading: PendingRead) -> None:
         if reading.written > self._written:

@@ -9,6 +9,7 @@ from bulletin.core.operations.replies import ChannelNames, Result, UserNames
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.server.reading import reads as module
 from bulletin.core.server.reading.reads import READ_BATCH_MAX, Reads
+from bulletin.core.server.reading.unwritten import UnwrittenOutcomes
 from bulletin.core.server.request_steps import Read, Request
 from tests.core.board.command_builders import Driver, create, login
 from tests.core.server.fakes import FakeLog, at, request
@@ -28,7 +29,7 @@ class ReadsTests(SynchronousTestCase):
         board = StateMachine.empty(9, 9)
         Driver(board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "#geral"))
         self.finished: list[tuple[Request, Result | Refusal]] = []
-        self.reads = Reads(self.log, board, self.finished)
+        self.reads = Reads(self.log, board, UnwrittenOutcomes(board), self.finished)
 
     def begin(self, *queries: Query, deadline: float = 3.0) -> None:
         for query in queries:
