@@ -20,7 +20,7 @@ from bulletin.client.web.answers import (
     classify_error,
     classify_response,
 )
-from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES
+from bulletin.core.wire.envelope import NAMES_HEADER, WIRE_NAMES
 from bulletin.runtime.http_proxy import find_proxy
 from bulletin.transport.endpoints import is_loopback_host
 

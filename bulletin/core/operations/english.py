@@ -16,10 +16,6 @@ from bulletin.core.operations.table import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.core.wire.fields import ADDED_NAMES
 from bulletin.core.wire.refusals import REFUSAL_NAMES
 
-NAMES_HEADER: Final = "Bulletin-Names"
-WIRE_NAMES: Final = "wire"
-"""The value of that HTTP header with which our own clients decline the English names."""
-
 _EVENT_KEYS: Final = {key: name for each in get_args(Event) for key, name in english_keys(each).items()}
 
 FIELDS: Final = ADDED_NAMES | REFUSAL_NAMES | _EVENT_KEYS | {"politica": "access"}

@@ -30,6 +30,10 @@ UNREADABLE_OPERATION: Final = "error"
 GROUPED_MARK: Final = b"\xa8agrupado\xc3"
 """The MessagePack of ``agrupado: true``, by which a broker routes a grouped write without decoding it."""
 
+NAMES_HEADER: Final = "Bulletin-Names"
+WIRE_NAMES: Final = "wire"
+"""The value of that HTTP header with which our own clients decline the English names."""
+
 _JSON_START: Final = b"{"
 _JSON_WHITESPACE: Final = b" \t\r\n\xef\xbb\xbf"
 """Whitespace and the byte order mark. In MessagePack these bytes are integers, so no valid body starts with them."""

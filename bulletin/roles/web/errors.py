@@ -10,9 +10,16 @@ from twisted.web.server import Request
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import N_, Code, Reason, Refusal
-from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES, documented_name, with_english_names
+from bulletin.core.operations.english import documented_name, with_english_names
 from bulletin.core.wire import refusals
-from bulletin.core.wire.envelope import UNREADABLE_OPERATION, Dialect, Encoding, Header
+from bulletin.core.wire.envelope import (
+    NAMES_HEADER,
+    UNREADABLE_OPERATION,
+    WIRE_NAMES,
+    Dialect,
+    Encoding,
+    Header,
+)
 from bulletin.i18n import Language
 
 _STATUS_BY_CODE: Final = {

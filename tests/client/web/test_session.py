@@ -7,7 +7,7 @@ from urllib3.exceptions import NameResolutionError, ProtocolError, ProxyError, R
 
 from bulletin.client.web.answers import BoardReply, NoReply, ProxyRefusal, classify_error, classify_response
 from bulletin.client.web.session import WebSession
-from bulletin.core.operations.english import NAMES_HEADER, WIRE_NAMES
+from bulletin.core.wire.envelope import NAMES_HEADER, WIRE_NAMES
 from tests.client.web.case import PLAIN, SECURE, WebCase, reply, response
 
 
