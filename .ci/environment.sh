@@ -66,6 +66,7 @@ fi
 unavailable="ipv6 mdwe other-user"
 command -v micromamba > /dev/null || unavailable+=" geckodriver weed"
 unshare --net --mount --pid --fork --mount-proc true 2> /dev/null || unavailable+=" namespaces"
+"$(tests_python)" -c 'import sys; sys.set_lazy_imports' 2> /dev/null || unavailable+=" lazy-imports"
 [ "$(git rev-parse --is-shallow-repository)" = false ] || unavailable+=" git-history"
 
 # `strictly NAMES COMMAND` runs tests that fail if they miss a dependency, except for the unavailable ones,

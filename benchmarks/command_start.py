@@ -4,7 +4,7 @@
     python -m benchmarks.command_start ../old/.venv/bin/bulletin .venv/bin/bulletin
 
 If several programs are given, their runs are interleaved, and each is compared with the first.
-With --instructions, Valgrind counts the instructions of `bulletin post` instead.
+With --instructions, Valgrind counts the instructions of a few commands instead.
 """
 
 import argparse
@@ -20,6 +20,7 @@ from statistics import median
 from tests.equipment.torture.cluster import free_base_port
 
 COMMANDS = ("--version", "--help", "post geral oi")
+COUNTED_COMMANDS = ("post geral oi", "read geral", "channels --json", "post geral oi --broker={web}")
 
 
 def cpu_seconds(program, command):
@@ -55,8 +56,9 @@ def main():
     parser.add_argument("programs", nargs="*", default=[Path(sys.executable).with_name("bulletin")])
     parser.add_argument("--rounds", type=int, default=31)
     parser.add_argument("--instructions", action="store_true")
+    parser.add_argument("--base-port", type=int)
     options = parser.parse_args()
-    first, port = options.programs[0], free_base_port()
+    first, port = options.programs[0], options.base_port or free_base_port()
     with tempfile.TemporaryDirectory(prefix="bulletin-commands-") as folder:
         os.environ.update(XDG_CONFIG_HOME=folder, XDG_STATE_HOME=folder)
         start = [first, "start", f"--data={folder}/data", f"--base-port={port}"]
@@ -65,7 +67,10 @@ def main():
                 cpu_seconds(first, f"connect 127.0.0.1:{port} --user ana --timeout 60")
                 cpu_seconds(first, "create geral")
                 if options.instructions:
-                    compare_instructions(options.programs, COMMANDS[-1])
+                    for command in COUNTED_COMMANDS:
+                        compare_instructions(
+                            options.programs, command.format(web=f"http://127.0.0.1:{port + 4}")
+                        )
                 else:
                     for command in COMMANDS:
                         compare(options.programs, command, options.rounds)

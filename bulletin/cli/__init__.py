@@ -4,6 +4,7 @@
 
     main, service                     the entry points of ``bulletin`` and ``bulletin-client``
     program, client_options           the global options of those two
+    lazy_imports                      lets a short command load only what it uses
     catalogue, overview               the list of all commands; ``bulletin --help``
     parser, arguments                 how commands are declared and loaded; their shared arguments
     command_runner, foreground_job    run one command, and set the exit status

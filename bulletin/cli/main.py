@@ -4,6 +4,7 @@ import os
 import sys
 from importlib import import_module
 
+from bulletin.cli.lazy_imports import is_short_command, make_imports_lazy
 from bulletin.cli.overview import overview
 from bulletin.runtime.environment import requested_language
 from bulletin.runtime.help_text import print_and_exit
@@ -21,4 +22,6 @@ def main() -> None:
         print_and_exit(overview(requested_language(words, os.environ)))
     if words == ["--version"]:
         print_and_exit(describe_versions())
+    if is_short_command(words):
+        make_imports_lazy()
     import_module("bulletin.cli.program").run(words)

@@ -10,7 +10,7 @@ import attrs
 
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import Post
-from bulletin.core.operations import erasure, imports
+from bulletin.core.operations import complete_table, erasure, imports
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation
 from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.core.wire.fields import Field, Schema
@@ -25,6 +25,7 @@ _CODE_REFERENCE: Final = re.compile(
 
 def public_operations() -> list[Operation]:
     """Return the HTTP API's operations. Imports and erasure are internal; webhooks post at their own path."""
+    complete_table()
     return [
         operation
         for operation in sorted(set(OPERATIONS_BY_NAME.values()), key=lambda each: each.names[1])

@@ -21,6 +21,7 @@ replayed exactly. Each layer imports only the layers below it::
     languages, wire_portuguese              language tags; the error replies' Portuguese, which is generated
     fair_queue                              shares a resource between clients, round-robin
     group_commit                            delays small writes, so that they share a commit
+    import_mode                             whether imports are lazy, as in a short command
     levels, limits, value_class             the board's levels; size limits; a decorator for data classes
     durations, utf8                         formats durations for people; cuts text to a limit in bytes
 

@@ -9,6 +9,7 @@ import sys
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.catalogue import GROUPS
+from bulletin.cli.lazy_imports import is_short_command
 from bulletin.cli.program import split_at_command
 from tests.support.command_process import CommandProcessTestCase
 
@@ -30,6 +31,18 @@ class DispatchTests(SynchronousTestCase):
             ("--help", (["--help"], "", [])),
         ):
             self.assertEqual(split_at_command(shlex.split(typed)), expected, typed)
+
+    def test_long_running_and_administration_commands_are_not_short(self):
+        for typed in (
+            "start",
+            "--user ana ' Chat'",
+            "interactive",
+            "tail geral",
+            "export",
+            "--data x restore f",
+        ):
+            self.assertFalse(is_short_command(shlex.split(typed)), typed)
+        self.assertTrue(is_short_command(["--user", "ana", "post", "geral", "start the chat"]))
 
 
 class LoadingTests(SynchronousTestCase):

@@ -206,7 +206,8 @@ TMUX = _program("tmux", "tmux")
 WINE = _program("wine", "wine wine64")
 ZBARIMG = _program("zbarimg", "zbar-tools")
 
-# Python packages
+# Python and its packages
+LAZY_IMPORTS = Dependency("lazy-imports", "Python 3.15 or newer", lambda: sys.version_info >= (3, 15))
 ATHERIS = _extra("fuzz", "atheris")
 BOTOCORE = _extra("s3", "botocore")
 TLS = _extra("tls", "OpenSSL", "service_identity", "idna")

@@ -71,8 +71,13 @@ from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, Row, Setti
 from bulletin.core.board.settings import FROZEN_STREAMS, TOKEN
 from bulletin.core.board.state import BoardState, CheckedState
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.import_mode import are_imports_lazy
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
+
+if are_imports_lazy():
+    # The handlers would not be loaded, so this process would apply the log differently from the others.
+    raise ImportError("the state machine needs eager imports. Unset PYTHON_LAZY_IMPORTS if it is set")
 
 _packer: Final = msgpack.Packer()
 _pack: Final = _packer.pack

@@ -36,41 +36,50 @@ The other subjects::
 ``request_codec.read`` never raises: it returns the refusal, together with the header that the reply needs.
 """
 
-# The table of operations must be complete, whichever module is imported first.
-from bulletin.core.operations import (  # noqa: F401
-    accounts,
-    anonymous,
-    basics,
-    bots,
-    channels,
-    consequences,
-    contact,
-    directory,
-    email,
-    erasure,
-    feed,
-    files,
-    handles,
-    home,
-    imports,
-    later,
-    logins,
-    mail,
-    people,
-    polls,
-    public_channels,
-    push,
-    read_positions,
-    receipts,
-    removal,
-    reports,
-    settings,
-    spaces,
-    sso,
-    teachers,
-    threads,
-    traffic,
-    trash,
-    warnings,
-    webhooks,
-)
+from bulletin.core.import_mode import are_imports_lazy
+
+
+def complete_table() -> None:
+    """Declare all operations. Client code calls this before it reads operations that it has not imported."""
+    from bulletin.core.operations import (  # noqa: F401, PLC0415 - an import in a function is never lazy
+        accounts,
+        anonymous,
+        basics,
+        bots,
+        channels,
+        consequences,
+        contact,
+        directory,
+        email,
+        erasure,
+        feed,
+        files,
+        handles,
+        home,
+        imports,
+        later,
+        logins,
+        mail,
+        people,
+        polls,
+        public_channels,
+        push,
+        read_positions,
+        receipts,
+        removal,
+        reports,
+        settings,
+        spaces,
+        sso,
+        teachers,
+        threads,
+        traffic,
+        trash,
+        warnings,
+        webhooks,
+    )
+
+
+# Except in a short command, the table is complete whichever module is imported first.
+if not are_imports_lazy():
+    complete_table()

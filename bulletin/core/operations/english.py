@@ -10,11 +10,14 @@ from typing import Any, Final, get_args
 from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.board.settings import ENGLISH_NAMES, RULES
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, SUBJECT_BY_WIRE_NAME
+from bulletin.core.operations import complete_table
 from bulletin.core.operations.events import Event
 from bulletin.core.operations.settings_replies import AccountSettings, ChannelSettings, OwnLogin, english_keys
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.core.wire.fields import ADDED_NAMES
 from bulletin.core.wire.refusals import REFUSAL_NAMES
+
+complete_table()
 
 _EVENT_KEYS: Final = {key: name for each in get_args(Event) for key, name in english_keys(each).items()}
 
