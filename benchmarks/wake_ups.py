@@ -1,6 +1,7 @@
 """Measure what wake-ups cost on an invite-only board with three servers.
 
     python -m benchmarks.wake_ups --rounds 5 ../old .
+    python -m benchmarks.wake_ups ../old . --followers 0 50 200
 
 Each argument is a checkout, whose board and library are measured. The runs of several are interleaved.
 
@@ -8,11 +9,13 @@ The *delay* runs from the start of a post's request until a subscriber has the p
 channel over ZeroMQ, with the code that the terminal uses. It is measured on a quiet board, and under the load.
 The *load* is 10 posts a second in a channel that nobody follows. For the *CPU time* of all roles, 50 idle
 clients also follow another channel and their inbox.
+
+With --followers, that many clients follow one channel instead, which gets two posts a second. They share a
+process, and the writer has another. The run without followers gives the writer's normal wait.
 """
 
 import argparse
 import asyncio
-import json
 import os
 import signal
 import statistics
@@ -20,10 +23,14 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
+from concurrent.futures import ProcessPoolExecutor
 from contextlib import AsyncExitStack
+from itertools import product
 from pathlib import Path
 
-from bulletin.client import connect
+from bulletin.client import Refusal, connect
+from bulletin.core.operations import replies
 
 BULLETIN = sys.executable, "-c", "from bulletin.cli.main import main; main()"
 PASSWORD = "a long password"
@@ -59,16 +66,21 @@ async def post_steadily(writer):
         await asyncio.sleep(due - time.monotonic())
 
 
-async def measure(pid, data, options):
+async def join_and_close_board(stack, broker, data, count):
+    """Return this many clients with accounts, after making the board invite-only."""
+    clients = [
+        await stack.enter_async_context(connect(broker, user=f"user{number}", password=PASSWORD, timeout=60))
+        for number in range(count)
+    ]
+    for channel in ("timed", "busy", "calm"):
+        await clients[0].create(channel)
+    await asyncio.to_thread(subprocess.check_output, [*BULLETIN, "policy", "invite", "--data", data])
+    return clients
+
+
+async def measure_idle_clients(pid, broker, data, options):
     async with AsyncExitStack() as stack:
-        broker = f"tcp://127.0.0.1:{options.base_port}"
-        writer, talker, reader, *idle = [
-            await stack.enter_async_context(connect(broker, user=f"user{number}", password=PASSWORD))
-            for number in range(options.clients + 3)
-        ]
-        for channel in ("timed", "busy", "calm"):
-            await writer.create(channel)
-        await asyncio.to_thread(subprocess.check_output, [*BULLETIN, "policy", "invite", "--data", data])
+        writer, talker, reader, *idle = await join_and_close_board(stack, broker, data, options.clients + 3)
         quiet = await median_delay(writer, reader, options.posts)
         load = asyncio.ensure_future(post_steadily(talker))
         stack.callback(load.cancel)
@@ -80,11 +92,75 @@ async def measure(pid, data, options):
         before = cpu_seconds(pid)
         await asyncio.sleep(options.seconds)
         assert not load.done(), load.exception()
-        return quiet, busy, cpu_seconds(pid) - before
+        return f"delay {quiet:.0f} ms, under load {busy:.0f} ms; CPU time {cpu_seconds(pid) - before:.1f} s"
+
+
+def post_times(broker, token, count, rate):
+    """Post the current time repeatedly, and return how long each request took."""
+
+    async def post():
+        waits = []
+        async with connect(broker, token=token, timeout=60) as writer:
+            for _ in range(count):
+                started = time.monotonic()
+                await writer.publish("timed", repr(started))
+                waits.append(time.monotonic() - started)
+                await asyncio.sleep(1 / rate - waits[-1])
+        return waits
+
+    return asyncio.run(post())
+
+
+async def delays_of(follower, count):
+    delays = []
+    async for post in follower.follow("timed", since=0):
+        delays.append(time.monotonic() - float(post.message))
+        if len(delays) == count:
+            break
+    return delays
+
+
+def count_replies():
+    """Return a counter of the replies that this process gets from now on, by operation or as ``refused``."""
+    counts, read = Counter(), replies.read
+
+    def read_and_count(body):
+        reply = read(body)
+        counts["refused" if isinstance(reply.result, Refusal) else reply.header.name] += 1
+        return reply
+
+    replies.read = read_and_count
+    return counts
+
+
+def percentiles(seconds):
+    cuts = statistics.quantiles(seconds, n=100, method="inclusive")
+    return f"median {1000 * cuts[49]:.0f} ms, 99 % {1000 * cuts[98]:.0f} ms"
+
+
+async def measure_followers(pid, broker, data, options):
+    count = round(options.seconds * options.rate)
+    async with AsyncExitStack() as stack:
+        writer, *followers = await join_and_close_board(stack, broker, data, options.worker + 1)
+        process = stack.enter_context(ProcessPoolExecutor(1))
+        arrivals = asyncio.gather(*(delays_of(each, count) for each in followers))
+        await asyncio.sleep(3)
+        counts, before, own_before = count_replies(), cpu_seconds(pid), time.process_time()
+        posting = process.submit(post_times, broker, writer.link.caller.token, count, options.rate)
+        waits = await asyncio.wrap_future(posting)
+        delays = [delay for each in await arrivals for delay in each]
+        cpu, own = (cpu_seconds(pid) - before) / count, (time.process_time() - own_before) / count
+        requests = ", ".join(f"{number / count:.1f} {name}" for name, number in counts.most_common())
+        return (
+            f"{len(followers)} followers; delay: {percentiles(delays) if delays else 'none'}; "
+            f"writer's wait: {percentiles(waits)}\n"
+            f"    per post: CPU time of the roles {1000 * cpu:.0f} ms, of the followers {1000 * own:.0f} ms; "
+            f"replies: {requests or 'none'}; {counts['refused']} refusals in all"
+        )
 
 
 def run_board(options):
-    """Start a board of the checkout that this process has imported, and print its figures as JSON."""
+    """Start a board of the checkout that this process has imported, and print its figures."""
     with tempfile.TemporaryDirectory() as folder:
         os.environ.update(XDG_CONFIG_HOME=folder, XDG_STATE_HOME=folder)
         argv = *BULLETIN, "start", "--data", f"{folder}/data", "--base-port", str(options.base_port)
@@ -92,7 +168,12 @@ def run_board(options):
         try:
             if not any("All roles are ready" in line for line in board.stdout):
                 raise SystemExit("The board ended before it was ready.")
-            print(json.dumps(asyncio.run(measure(board.pid, f"{folder}/data", options))))
+            measure = measure_followers if options.followers else measure_idle_clients
+            print(
+                asyncio.run(
+                    measure(board.pid, f"tcp://127.0.0.1:{options.base_port}", f"{folder}/data", options)
+                )
+            )
         finally:
             board.send_signal(signal.SIGTERM)
             board.communicate()
@@ -103,24 +184,26 @@ def main():
     parser.add_argument("checkouts", nargs="*", default=["."])
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--clients", type=int, default=50)
+    parser.add_argument("--followers", type=int, nargs="+", default=[])
+    parser.add_argument("--rate", type=float, default=2, help="the followed channel's posts a second")
     parser.add_argument("--posts", type=int, default=15)
     parser.add_argument("--seconds", type=float, default=20)
     parser.add_argument("--base-port", type=int, default=15555)
-    parser.add_argument("--worker", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--worker", type=int, help=argparse.SUPPRESS)  # its value is the number of followers
     options = parser.parse_args()
-    if options.worker:
+    if options.worker is not None:
         run_board(options)
         return
     with tempfile.TemporaryDirectory() as cache:  # so that nothing is written into a checkout
-        for checkout in options.checkouts * options.rounds:
+        for _, followers, checkout in product(
+            range(options.rounds), options.followers or [0], options.checkouts
+        ):
             paths = {"PYTHONPATH": str(Path(checkout).resolve()), "PYTHONPYCACHEPREFIX": cache}
-            argv = sys.executable, __file__, *sys.argv[1:], "--worker"
-            output = subprocess.check_output(argv, env=os.environ | paths | {"PYTHONSAFEPATH": "1"})
-            quiet, busy, cpu = json.loads(output)
-            print(
-                f"{checkout}: delay {quiet:.0f} ms, under load {busy:.0f} ms; CPU time {cpu:.1f} s",
-                flush=True,
+            argv = sys.executable, __file__, *sys.argv[1:], f"--worker={followers}"
+            output = subprocess.check_output(
+                argv, env=os.environ | paths | {"PYTHONSAFEPATH": "1"}, text=True
             )
+            print(f"{checkout}: {output}", end="", flush=True)
 
 
 if __name__ == "__main__":
