@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.catalogue import GROUPS
 from bulletin.cli.lazy_imports import is_short_command
 from bulletin.cli.program import split_at_command
-from tests.support.command_process import CommandProcessTestCase
+from tests.support.command_process import EAGER_IMPORTS, CommandProcessTestCase
 
 UNSET_BROKER = "import os; os.environ.pop('BULLETIN_BROKER'); "
 
@@ -52,7 +52,10 @@ class LoadingTests(SynchronousTestCase):
             "from bulletin.cli.main import main; main()"
         )
         ended = subprocess.run(
-            [sys.executable, "-c", program, *words], capture_output=True, text=True, check=True
+            [sys.executable, "-c", EAGER_IMPORTS + program, *words],
+            capture_output=True,
+            text=True,
+            check=True,
         )
         return set(ended.stderr.split())
 

@@ -15,6 +15,9 @@ from tests.transport.loopback import LoopbackTestCase
 
 TWISTD = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twistd'; run()"
 
+EAGER_IMPORTS = "import sys; sys.set_lazy_imports = lambda _mode: None; "
+"""Makes ``bulletin`` load all that it would on Python 3.14, for tests of what it imports."""
+
 ANY_PORT = "tcp://127.0.0.1:0"
 
 

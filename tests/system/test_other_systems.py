@@ -4,9 +4,9 @@ import os
 import pty
 from pathlib import Path
 
-from tests.support.command_process import TWISTD, CommandProcessTestCase, read_available
+from tests.support.command_process import EAGER_IMPORTS, TWISTD, CommandProcessTestCase, read_available
 
-BULLETIN = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
+BULLETIN = EAGER_IMPORTS + "from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
 
 BOT = """
 import bulletin.cli.clocks, bulletin.cli.export.exporter  # the modules that commands import late
