@@ -12,6 +12,7 @@ import attrs
 
 from bulletin.core.languages import ENGLISH, PORTUGUESE
 from bulletin.core.limits import (
+    AWAY_DAYS_MAX,
     BOTS_PER_OWNER_MAX,
     HANDLE_CHARACTERS_MAX,
     HANDLE_PEOPLE_MAX,
@@ -414,6 +415,14 @@ class Reason(Enum):
     HANDLE_TOO_LARGE = (
         "coletiva_grande",
         N_("A handle can have up to {handle_people_max} people. Use @all in a channel to reach more."),
+    )
+    NO_PROFILES = (
+        "sem_perfis",
+        N_("This board has no profiles. An administrator of an invite-only board can switch them on."),
+    )
+    AWAY_OUT_OF_RANGE = (
+        "fim_ausencia",
+        N_("An absence must end within the next {away_days_max} days. Choose another day."),
     )
     TOO_MANY_USERS = (
         "usuarios_demais",
@@ -942,6 +951,8 @@ class Subject(Enum):
     TOPIC = ("topico", N_("The topic"))
     TITLE = ("titulo", N_("The title"))
     DISPLAY_NAME = ("apelido", N_("The display name"))
+    ABOUT = ("sobre", N_("The line about you"))
+    AWAY_NOTE = ("recado", N_("The note"))
     BOARD = ("mural", N_("The board's name"))
     QUESTION = ("pergunta", N_("The question"))
     OPTION = ("opcao", N_("An option"))
@@ -960,6 +971,7 @@ _LIMITS: Final = {
     "channels_max": SPACE_CHANNELS_MAX,
     "links_max": SPACE_LINKS_MAX,
     "bots_max": BOTS_PER_OWNER_MAX,
+    "away_days_max": AWAY_DAYS_MAX,
     "handles_max": HANDLES_MAX,
     "handle_people_max": HANDLE_PEOPLE_MAX,
     "handle_characters_max": HANDLE_CHARACTERS_MAX,

@@ -52,6 +52,10 @@ HANDLE_PEOPLE_MAX: Final = 100
 HANDLE_CHARACTERS_MAX: Final = 32
 """A board's handles, such as ``@oncall``, the people in each, and the length of its name."""
 
+PROFILE_LINE_BYTES_MAX: Final = 160
+AWAY_DAYS_MAX: Final = 366
+"""The length of a profile's about line and of its note, and how far ahead an absence may end."""
+
 PIECE_BYTES: Final = 96 * KIB
 """Size of one piece of an upload: small enough to replicate between two heartbeats on a slow network."""
 

@@ -406,6 +406,20 @@ def handles(board):
 
 
 @scene
+def profiles(board):
+    board.set("root", "perfis", "ligados")
+    board.set("root", "politica", "convite")
+    board.do("ana", "set_profile", about="Monitora", time_zone="America/Sao_Paulo")
+    board.do(
+        "bia", "set_profile", about="Caloura", away_until=board.cluster.now.wall + 3600, away_note="Férias"
+    )
+    board.check()
+    board.do("root", "set_profile", which="ana", remove=["about"])
+    board.do("bia", "set_profile", remove=["away_until"])
+    board.set("root", "politica", "aberto")
+
+
+@scene
 def trash(board):
     board.do("ana", "trash", channel="forum")
     board.do("ana", "list_trash")

@@ -9,8 +9,10 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access.permissions import has_owner, is_managed_by_everybody
+from bulletin.core.board.access.profiles import has_profiles
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.model import post_key
+from bulletin.core.board.setting_values import StoredProfile
 from bulletin.core.board.settings import (
     AUDIT_LOG,
     BLOCKED,
@@ -20,8 +22,10 @@ from bulletin.core.board.settings import (
     KEEP_POSTS,
     LINKED_IDENTITY,
     PASSWORD as VERIFIER,
+    PAUSE,
     POLL_CLOSED,
     POLL_LOCKED,
+    PROFILE,
     ROLE,
     TOKEN,
     TRASHED,
@@ -132,6 +136,26 @@ class HandleTests(RestoreCase):
         self.do("root", "set_handle", name="oncall", remove=True)
         handles = self.bring_back("bia").settings.handles
         self.assertEqual((handles.exists("oncall"), handles.people_in("oncall")), (False, []))
+
+
+class ProfileTests(RestoreCase):
+    def setUp(self):
+        super().setUp()
+        self.set("root", "politica", "convite")
+        self.set("root", "perfis", "ligados")
+        away = {"away_until": self.board.cluster.now.wall + 86_400, "away_note": "Ill"}
+        self.do("ana", "set_profile", about="Rude", time_zone="Asia/Tokyo", **away)
+        self.back_up()
+
+    def test_nothing_withdrawn_returns(self):
+        self.do("ana", "set_profile", about="Polite", remove=["time_zone", "away_until"])
+        settings = self.restore().settings
+        self.assertEqual(settings.get(PROFILE, "ana"), StoredProfile("Polite"))
+        self.assertIsNone(settings.get(PAUSE, "ana"))
+
+    def test_profiles_stay_off(self):
+        self.set("root", "perfis", "desligados")
+        self.assertFalse(has_profiles(self.restore().settings))
 
 
 class PeopleTests(RestoreCase):

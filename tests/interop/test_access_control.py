@@ -235,6 +235,7 @@ class AccessControlTests(BoardTestCase):
             "teachers": ({},),
             "public_channels": ({},),
             "set_handle": ({"name": "plantao"},),
+            "set_profile": ({"user": ana, "about": "falso"}, {"which": ana, "remove": ["about"]}),
             "handle": ({"name": "plantao"},),
             "accept_invitation": ({"user": caio, "key": key},),
             "revoke_link": ({"link": "0" * 32},),

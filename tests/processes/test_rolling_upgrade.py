@@ -44,6 +44,8 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 
 LOG_ADDITIONS = {
     "119": "`SetHandle` needs level 27",
+    "120": "`SetProfile` needs level 27",
+    "13.about": "`ImportUser` needs level 27 for it",
     "6.kept_guests": "`SetSetting` needs level 27 for it",
     "29.keeps_links": "`SetRoles` needs level 27 for it",
     "110.keeps_waiting": "`SchedulePost` needs level 27 for it",

@@ -25,6 +25,23 @@ class StoredToken(NamedTuple):
 NOT_RENEWABLE: Final = 0.0
 
 
+class StoredProfile(NamedTuple):
+    """What a person has chosen to show. Read it with :mod:`bulletin.core.board.access.profiles`."""
+
+    about: str = ""
+    time_zone: str = ""
+    away_until: float = 0.0
+    away_note: str = ""
+
+
+def merge_profiles(backup: StoredProfile | None, later: StoredProfile | None) -> StoredProfile | None:
+    """For a restore, take each field's later value if both boards have one, so that nothing withdrawn returns."""
+    if backup is None or later is None:
+        return None
+    merged = StoredProfile._make(old and new for old, new in zip(backup, later, strict=True))
+    return merged if any(merged) else None
+
+
 class StoredLink(NamedTuple):
     """A link as the board stores it.
 

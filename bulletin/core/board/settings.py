@@ -55,6 +55,7 @@ from bulletin.core.board.setting_values import (
     StoredJoinLink,
     StoredLink,
     StoredPoll,
+    StoredProfile,
     StoredReport,
     StoredToken,
     StoredWebhook,
@@ -66,6 +67,7 @@ from bulletin.core.board.setting_values import (
     WaitingPost,
     WebhookOrigin,
     merge_join_links,
+    merge_profiles,
 )
 from bulletin.core.errors import Reason, Subject
 from bulletin.core.levels import SERVED_LEVEL
@@ -118,6 +120,9 @@ SCHOOL: Final = "escola"
 UNIVERSITY: Final = "universidade"
 TEAM: Final = "equipe"
 PURPOSES_WITH_TEACHERS: Final = frozenset({SCHOOL, UNIVERSITY})
+
+PROFILES_ON: Final = "ligados"
+PROFILES_OFF: Final = "desligados"
 
 CHOSEN: Final = "escolhida"
 GUESSED: Final = "detectada"
@@ -290,6 +295,12 @@ IN_HANDLE: Final = declare("na_mencao_coletiva in_handle", Scope.USER, Key.OTHER
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, merge=Merge.LATER,
     first_level=27, personal=[Personal(Place.SUBJECT, export=True, key_label="handle")])
 """The handles that reach the user. A restore keeps the later list, or an alert would page last week's people."""
+
+PROFILES: Final = declare("perfis profiles", Scope.BOARD, Key.NONE,
+    one_of({PROFILES_ON: "on", PROFILES_OFF: "off"}),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False,
+    merge=strictest_first(PROFILES_OFF, None, PROFILES_ON), first_level=27)
+"""Without a value, only a team has profiles; see :mod:`bulletin.core.board.access.profiles`."""
 
 INVITE: Final = declare("convite invite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True, merge=Merge.IF_SAME)
@@ -681,6 +692,11 @@ PUSH: Final = declare("push push", Scope.OWN, Key.OTHER, record(PushTarget),
 DISPLAY_NAME: Final = declare("apelido display_name", Scope.OWN, Key.NONE, visible_name(Subject.DISPLAY_NAME),
     Writer.NAME, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 
+PROFILE: Final = declare("perfil profile", Scope.USER, Key.NONE, record(StoredProfile),
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, merge=merge_profiles,
+    first_level=27, personal=[Personal(Place.SUBJECT, export={name: name for name in StoredProfile._fields})],
+    disposable="a person's profile")
+
 READ_POSITION: Final = declare("lido read", Scope.OWN, Key.OTHER, count(minimum=0),
     Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export=True, key_label="conversation"),
@@ -724,9 +740,12 @@ QUIET_HOURS: Final = declare("sossego quiet_hours", Scope.OWN, Key.NONE, line(NA
 """See :mod:`bulletin.core.notifications.quiet_hours`."""
 
 PAUSE: Final = declare("pausa pause", Scope.OWN, Key.NONE, SECONDS,
-    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.IF_BOTH,
     personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference")
-"""Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored."""
+"""Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored.
+
+An absence in `PROFILE` sets it too, so a restore merges the two alike.
+"""
 
 FOLLOWING: Final = declare("seguindo following", Scope.OWN, Key.POST, record(ThreadMark),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,

@@ -49,6 +49,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     mail_rounds,
     marks,
     posts,
+    profiles,
     read_receipts,
     reports,
     saved_posts,

@@ -26,6 +26,7 @@ The other subjects::
     read_positions                  saving many read positions at once
     consequences                    what a change of a channel's privacy or retention would do
     public_channels                 the public channels that people can browse
+    profiles                        what people tell about themselves
     handles                         named lists of people, such as ``@oncall``
     removal                         what removing somebody ends, and leaves usable
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
@@ -62,6 +63,7 @@ def complete_table() -> None:
         mail,
         people,
         polls,
+        profiles,
         public_channels,
         push,
         read_positions,

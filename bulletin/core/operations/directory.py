@@ -5,6 +5,7 @@ from typing import Annotated, Final, Self
 
 import attrs
 
+from bulletin.core.board.setting_values import StoredProfile
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX, KIB
 from bulletin.core.operations import budgets
@@ -37,7 +38,10 @@ def _typed(raw: object, field: str) -> str:
 
 @value
 class Profile(Person):
-    """A user. Fields that are false or empty are omitted."""
+    """A user. Fields that are false or empty are omitted.
+
+    :param about: this and the following fields are what the user has chosen to show with ``set_profile``.
+    """
 
     name: Annotated[str, Field("name", validation.name)]
     display_name: Annotated[str, Field("display_name", validation.name, "")]
@@ -49,10 +53,14 @@ class Profile(Person):
     may_invite: Annotated[bool, Field("may_invite", FLAG, default=False)] = False
     is_guest: Annotated[bool, Field("guest", FLAG, default=False)] = False
     guest_until: Annotated[float, Field("guest_until", Real(-1e18, 1e18), 0.0)] = 0.0
+    about: Annotated[str, Field("about", string, "")] = ""
+    time_zone: Annotated[str, Field("time_zone", string, "")] = ""
+    away_until: Annotated[float, Field("away_until", Real(-1e18, 1e18), 0.0)] = 0.0
+    away_note: Annotated[str, Field("away_note", string, "")] = ""
 
     @classmethod
-    def of(cls, person: Person) -> Self:
-        return cls(*_person_values(person))
+    def of(cls, person: Person, profile: StoredProfile) -> Self:
+        return cls(*_person_values(person), **profile._asdict())
 
 
 @value

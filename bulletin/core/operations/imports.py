@@ -16,6 +16,7 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import valid_emoji
 from bulletin.core.operations.files import FILES, Attachment, WriteWithFiles
+from bulletin.core.operations.profiles import ABOUT
 from bulletin.core.operations.replies import Noted, Reply
 from bulletin.core.operations.request_fields import (
     CHANNEL,
@@ -73,9 +74,15 @@ class ImportUser(Write[Noted]):
     source: Annotated[str, _SOURCE]
     verifier: Annotated[bytes, Field("verificador verifier", _verifier, pack=bytes.hex)]
     is_guest: Annotated[bool, Field("visitante guest", is_true, default=False)] = False
+    about: Annotated[str, ABOUT] = ""
+
+    def first_level(self) -> int:
+        return 27 if self.about else super().first_level()
 
     def draft(self) -> Draft:
-        return imports.IMPORT_USER.draft("", imports.NewUser(self.source, self.verifier, self.is_guest))
+        return imports.IMPORT_USER.draft(
+            "", imports.NewUser(self.source, self.verifier, self.is_guest, self.about)
+        )
 
 
 @operation("importar canal", "import_channel", budget=budgets.WRITE)

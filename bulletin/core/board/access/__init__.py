@@ -6,6 +6,7 @@
     contact, blocking                  who may write privately to whom; block lists
     guests                             whom a guest sees; which links create guests
     joinable                           who is in a public channel, if people join their channels
+    profiles                           whether a board has profiles, and what it shows of one
     reach                              whom a mention reaches
     anonymity, reviewers               protects anonymous askers; who reviews a report
     identities                         links accounts to identities at the provider of single sign-on

@@ -21,7 +21,7 @@ from bulletin.core.board.content.reactions import StoredReaction
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_new_post
 from bulletin.core.board.model import Post, StreamKind, post_key
-from bulletin.core.board.setting_values import ImportedChannel, ImportedUser
+from bulletin.core.board.setting_values import ImportedChannel, ImportedUser, StoredProfile
 from bulletin.core.board.settings import (
     ARCHIVED,
     GUEST,
@@ -30,6 +30,7 @@ from bulletin.core.board.settings import (
     IMPORTING,
     PASSWORD,
     PRIVATE,
+    PROFILE,
     REACTION,
     TOPIC,
     WEBHOOK,
@@ -67,11 +68,13 @@ class NewUser(Payload):
     """The payload of a command that registers an imported author.
 
     :param verifier: a random password verifier, which no password matches.
+    :param about: the profile's line. Only a new account gets it, so a repeated import overwrites nothing.
     """
 
     source: str
     verifier: bytes
     is_guest: bool = False
+    about: str = ""
 
 
 def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUser) -> None:
@@ -88,6 +91,8 @@ def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUse
     settings.set(IMPORTED_USER, user, "", ImportedUser(new.source, secret_hash(new.verifier)))
     if new.is_guest:  # under any policy, since a board may be closed only after the import
         settings.set(GUEST, user, "", True)
+    if new.about:
+        settings.set(PROFILE, user, "", StoredProfile(new.about))
 
 
 IMPORT_USER: Final = CommandRule(

@@ -33,6 +33,7 @@ from bulletin.core.board.settings import (
     PINNED,
     POLL,
     PRIVATE,
+    PROFILE,
     PURGED,
     PUSH,
     QUESTION_STATE,
@@ -65,7 +66,7 @@ COUNTED_POSTS_MAX: Final = 100
 _BOOKKEEPING: Final = frozenset({ARRIVAL, STAFF_POSTS, USAGE})
 """These cause no event. They are skipped early, since one command can write thousands."""
 
-_OF_PROFILE: Final = frozenset({PASSWORD, DISPLAY_NAME, MAY_INVITE, GUEST, GUEST_UNTIL})
+_OF_PROFILE: Final = frozenset({PASSWORD, DISPLAY_NAME, PROFILE, MAY_INVITE, GUEST, GUEST_UNTIL})
 
 _BULKY: Final = frozenset(
     {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, *QUESTION_STATE}

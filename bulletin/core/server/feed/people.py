@@ -11,11 +11,10 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ADMINISTRATOR, ERASED, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.operations.directory import Profile
 from bulletin.core.operations.events import Event
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import Change, Kind
-from bulletin.core.server.reading.people_queries import describe_person
+from bulletin.core.server.reading.people_queries import describe_person, describe_profile
 from bulletin.core.wire.fields import to_fields
 
 SMALL_BOARD_PEOPLE: Final = 300
@@ -51,8 +50,8 @@ def _count_people(board: StateMachine) -> int:
 
 
 def _describe(board: StateMachine, name: str, time: float, *, is_compact: bool) -> dict[str, Any]:
-    person = describe_person(board, name, time)
-    return to_fields(Profile.of(person) if is_compact else person, aliases=True)
+    describe = describe_profile if is_compact else describe_person
+    return to_fields(describe(board, name, time), aliases=True)
 
 
 def _neighbours(board: StateMachine, user: str, listeners: Listeners) -> set[int]:

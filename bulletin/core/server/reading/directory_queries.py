@@ -39,7 +39,7 @@ from bulletin.core.operations.directory import (
 from bulletin.core.server.reading.erased_conversation import (
     has_erased_conversation,
 )
-from bulletin.core.server.reading.people_queries import describe_person
+from bulletin.core.server.reading.people_queries import describe_profile
 from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.store.people_pages import ClassListPage, PartnerPage
@@ -82,7 +82,7 @@ def _first(users: Iterable[str], count: int) -> list[str]:
 
 def _profiles(board: StateMachine, request: Request, users: Iterable[str]) -> tuple[Profile, ...]:
     listed = filter(board.names.is_listed, dict.fromkeys(users))
-    return tuple(Profile.of(describe_person(board, user, request.time)) for user in listed)
+    return tuple(describe_profile(board, user, request.time) for user in listed)
 
 
 @resolves(FindPeople, Askers.MEMBERS_AND_GUESTS)

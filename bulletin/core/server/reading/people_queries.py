@@ -11,6 +11,7 @@ from bulletin.core.board.access.joinable import self_service_memberships
 from bulletin.core.board.access.links import LinkKind, find_link, is_for_teacher
 from bulletin.core.board.access.mailed_links import find_mailed_link
 from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
+from bulletin.core.board.access.profiles import shown_profile
 from bulletin.core.board.access.quotas import bytes_used
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.gates import REVISION_OF_LEVEL
@@ -40,6 +41,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.input_checks.imitations import unknown_name_refusal
 from bulletin.core.limits import KIB
 from bulletin.core.operations.accounts import Account, AccountList, ListAccounts
+from bulletin.core.operations.directory import Profile
 from bulletin.core.operations.people import CheckLink, ListLinks, ListPeople, ShowAbout
 from bulletin.core.operations.people_replies import (
     About,
@@ -237,6 +239,10 @@ def _has_ended(board: StateMachine, space: str) -> bool:
     """Return whether somebody has archived a space. Trashing doesn't count, since it may be a mistake."""
     trashed = board.settings.get(TRASHED, space)
     return trashed.was_archived if trashed else board.settings.spaces.is_archived(space)
+
+
+def describe_profile(board: StateMachine, name: str, time: float) -> Profile:
+    return Profile.of(describe_person(board, name, time), shown_profile(board.settings, name, time))
 
 
 def describe_person(board: StateMachine, name: str, time: float) -> Person:

@@ -27,6 +27,9 @@ from bulletin.core.board.settings import (
     PASSWORD,
     PINNED,
     POLICY,
+    PROFILE,
+    PROFILES,
+    PURPOSE,
     READ_POSITION,
     ROLE,
     RULES,
@@ -136,13 +139,15 @@ class Publisher:
             return
         strangers, settings = Strangers(board), [row for row in rows if isinstance(row, SettingRow)]
         people = {row.name for row in rows if isinstance(row, StreamRow) and row.kind is StreamKind.INBOX}
-        people |= {row.subject for row in settings if row.setting in (PASSWORD, DISPLAY_NAME)}
+        people |= {row.subject for row in settings if row.setting in (PASSWORD, DISPLAY_NAME, PROFILE)}
         people |= {
             row.which for row in settings if row.setting in (ADMINISTRATOR, BANNED, MUTED) and not row.subject
         }
         if any(row.setting in _PREFERENCES for row in settings):
             self._notify_without_names(now)
-        of_board = any(row.setting in (BOARD_NAME, POLICY, CHANNEL_POLICY) for row in settings)
+        of_board = any(
+            row.setting in (BOARD_NAME, POLICY, CHANNEL_POLICY, PROFILES, PURPOSE) for row in settings
+        )
         # A setup gives its channel an owner. The roles that a removal ends are left out, since everybody
         # would learn which channels the person was in.
         channels = {

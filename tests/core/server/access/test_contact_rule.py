@@ -72,7 +72,7 @@ OTHER_WRITES = {
         "remind save unschedule push_key reset_password subscribe_push terminal_token test_push upload "
         "ficha lido avisos bloqueado conversa_silenciada canal_favorito conversa_favorita sossego pausa"
     ),
-    "is public": "apelido set_handle",
+    "is public": "apelido set_handle set_profile",
     "moderates, without a text": (
         "reveal_asker silenciado guardar_dias guardar_posts anuncios fios mencao_todos anonimas"
     ),

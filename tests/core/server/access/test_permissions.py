@@ -182,6 +182,8 @@ TABLE = (
     Row("public_channels", {}, LIST),
     Row("set_handle", {"name": "plantao"}, ADMINISTER),  # test_handles.py has a team's permissions
     Row("handle", {"name": "plantao"}, LIST),
+    Row("set_profile", {"remove": ["about"]}, allow(ACCOUNTS)),  # test_profiles.py has who may write
+    setting("perfis", "ligados", ADMINISTER),
     Row("home", {}, allow(ACCOUNTS)),
     Row("bots", {}, allow(OWNERS), "ajudante"),
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
@@ -454,7 +456,7 @@ OPEN_TO_GUESTS = {
     *("resolve", "keep_waiting", "follow", "mark_thread", "mark_thread_unread", "upload", "cancel_upload"),
     *("message", "group", "lido", "avisos", "bloqueado", "conversa_silenciada", "sossego", "pausa"),
     *("save", "remind", "saved", "schedule", "later"),
-    *("apelido", "ficha", "topico", "canal_favorito", "conversa_favorita", "mark_read"),
+    *("apelido", "ficha", "topico", "canal_favorito", "conversa_favorita", "mark_read", "set_profile"),
     *PREFERENCES,
 }
 """The operations and settings that a guest may use. Before you add one, limit its reply to what a guest sees."""

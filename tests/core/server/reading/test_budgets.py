@@ -69,6 +69,7 @@ REQUESTS = (
     ("read_class_list", {"text": "bia\ndora"}),
     ("partners", {}),
     ("set_handle", {"name": "plantao", "members": ["bia"]}),
+    ("set_profile", {"remove": ["about"]}),
     ("handle", {"name": "plantao"}),
     ("check_mentions", HERE | {"text": "@bia @plantao"}),
     *(("upload", {"file": file, "size": 3, "part": 1, "data": "YWJj"}) for file in (PHOTO, PLAN)),

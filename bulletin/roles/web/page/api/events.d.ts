@@ -166,6 +166,7 @@ type AccountSettings = {
   fixar_e_chamar?: SettingValues['fixar_e_chamar'];
   adesao?: SettingValues['adesao'];
   mencoes_coletivas?: Record<string, true>;
+  perfis?: SettingValues['perfis'] | null;
   nome?: SettingValues['nome'];
   pagina?: SettingValues['pagina'];
   finalidade?: SettingValues['finalidade'] | null;

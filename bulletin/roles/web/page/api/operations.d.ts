@@ -107,6 +107,7 @@ interface Operations {
   set: { fields: Requests.Set; reply: Replies.Noted; safe: false };
   set_email: { fields: Requests.SetEmail; reply: Replies.Noted; safe: false };
   set_handle: { fields: Requests.SetHandle; reply: Replies.Noted; safe: false };
+  set_profile: { fields: Requests.SetProfile; reply: Replies.Noted; safe: false };
   set_roles: { fields: Requests.SetRoles; reply: Replies.RolesChanged; safe: false };
   settings: { fields: Requests.Settings; reply: Replies.SettingsShown; safe: true };
   setup: { fields: Requests.Setup; reply: Replies.LoggedIn; safe: false };
@@ -455,6 +456,7 @@ declare namespace Requests {
     & Must<'origem' | 'source', string>
     & Must<'verificador' | 'verifier', string>
     & May<'visitante' | 'guest', boolean>
+    & May<'about', string>
     & May<'id', string>;
   type Imports =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -790,6 +792,15 @@ declare namespace Requests {
     & Must<'nome' | 'name', string>
     & May<'membros' | 'members', string[]>
     & May<'remover' | 'remove', boolean>
+    & May<'id', string>;
+  type SetProfile =
+    & May<'user', string>
+    & May<'qual' | 'which', string>
+    & May<'about', string>
+    & May<'time_zone', string>
+    & May<'away_until', number>
+    & May<'away_note', string>
+    & May<'remover' | 'remove', string[]>
     & May<'id', string>;
   type SetRoles =
     & May<'user', string>
@@ -1487,6 +1498,10 @@ declare namespace Replies {
     may_invite?: boolean;
     guest?: boolean;
     guest_until?: number;
+    about?: string;
+    time_zone?: string;
+    away_until?: number;
+    away_note?: string;
   }
   interface ProviderChecked {
     pending: boolean;
@@ -1949,6 +1964,7 @@ interface SettingValues {
   adesao_usada: boolean;
   mencoes_coletivas: boolean;
   na_mencao_coletiva: boolean;
+  perfis: 'ligados' | 'desligados';
   convite: string;
   administrador: boolean;
   banido: boolean;
@@ -2033,6 +2049,7 @@ interface SettingValues {
   ficha_de_removido: boolean;
   push: unknown;
   apelido: string;
+  perfil: unknown;
   lido: number;
   lido_geracao: unknown;
   avisos: 'tudo' | 'mencoes' | 'nada';
@@ -2103,6 +2120,7 @@ type SettingName =
   | 'adesao'
   | 'mencoes_coletivas'
   | 'na_mencao_coletiva'
+  | 'perfis'
   | 'convite'
   | 'administrador'
   | 'banido'
@@ -2165,6 +2183,7 @@ type SettingName =
   | 'ficha'
   | 'push'
   | 'apelido'
+  | 'perfil'
   | 'lido'
   | 'avisos'
   | 'bloqueado'
@@ -2328,6 +2347,8 @@ type ErrorReason =
   | 'coletiva_inexistente'
   | 'coletivas_demais'
   | 'coletiva_grande'
+  | 'sem_perfis'
+  | 'fim_ausencia'
   | 'usuarios_demais'
   | 'canais_demais'
   | 'grupos_demais'

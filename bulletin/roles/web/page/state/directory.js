@@ -23,6 +23,10 @@ export const fullProfile = (person) => ({
   may_invite: person.may_invite ?? false,
   guest: person.guest ?? false,
   guest_until: person.guest_until ?? 0,
+  about: person.about ?? '',
+  time_zone: person.time_zone ?? '',
+  away_until: person.away_until ?? 0,
+  away_note: person.away_note ?? '',
 });
 
 export class Directory {

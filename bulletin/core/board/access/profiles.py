@@ -1,0 +1,27 @@
+"""Whether a board has profiles, and what it shows of one. A guest's `Sight` decides whose they see."""
+
+from typing import Final
+
+from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.setting_values import StoredProfile
+from bulletin.core.board.settings import INVITE_ONLY, PROFILE, PROFILES, PROFILES_ON, PURPOSE, TEAM
+
+EMPTY_PROFILE: Final = StoredProfile()
+
+
+def has_profiles(settings: BoardSettings) -> bool:
+    """Return whether people can write and see profiles. Strangers never do, and pupils not by default."""
+    if settings.policy != INVITE_ONLY:
+        return False
+    switch = settings.get(PROFILES)
+    return settings.get(PURPOSE) == TEAM if switch is None else switch == PROFILES_ON
+
+
+def current_profile(settings: BoardSettings, user: str, time: float) -> StoredProfile:
+    """Return a user's profile without a past absence. No job removes that from the stored value."""
+    profile = settings.get(PROFILE, user) or EMPTY_PROFILE
+    return profile._replace(away_until=0.0, away_note="") if 0 < profile.away_until <= time else profile
+
+
+def shown_profile(settings: BoardSettings, user: str, time: float) -> StoredProfile:
+    return current_profile(settings, user, time) if has_profiles(settings) else EMPTY_PROFILE
