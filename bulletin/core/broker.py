@@ -26,7 +26,7 @@ from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import MIB, PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import broker as wire
-from bulletin.core.wire.envelope import GROUPED_MARK, read_header
+from bulletin.core.wire.envelope import LEADER_MARK, read_header
 from bulletin.core.wire.refusals import refusal_in, refuse
 
 REQUEST_TIMEOUT_SECONDS: Final = 4.5
@@ -287,7 +287,7 @@ class Dispatcher:
     def _first_rotation(self, request: PendingRequest, ready: list[ServerConnection]) -> int:
         """Return the rotation that selects a new request's server: usually the current one."""
         # Large and marked requests go straight to the leader. Only a leader reports a term.
-        if request.size >= LARGE_REQUEST_BYTES or GROUPED_MARK in request.body:
+        if request.size >= LARGE_REQUEST_BYTES or LEADER_MARK in request.body:
             leader = max(ready, key=attrgetter("term"))
             if leader.term:
                 return len(ready) + ready.index(leader)  # 0 would mean that it has no rotation yet

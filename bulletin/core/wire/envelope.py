@@ -27,8 +27,8 @@ from bulletin.core.value_class import value
 UNREADABLE_OPERATION: Final = "error"
 """The operation name in a reply if the request's name is unreadable or unsafe to echo."""
 
-GROUPED_MARK: Final = b"\xa8agrupado\xc3"
-"""The MessagePack of ``agrupado: true``, by which a broker routes a grouped write without decoding it."""
+LEADER_MARK: Final = b"\xa8agrupado\xc3"
+"""The MessagePack of ``agrupado: true``, by which a broker passes a request to the leader without decoding it."""
 
 NAMES_HEADER: Final = "Bulletin-Names"
 WIRE_NAMES: Final = "wire"
