@@ -193,8 +193,8 @@ class Caller:
         :param token: a token to send instead of :attr:`token`, for a request on behalf of another user.
         :param retries_overload: False to finish at the first ``sobrecarregado``, on behalf of somebody who
             retries by themselves.
-        :param is_for_leader: whether the broker should choose the leader. The leader assumes that such a
-            write has already waited for a group commit.
+        :param is_for_leader: whether the broker should choose the leader. The leader doesn't delay such a
+            write for a group commit.
         :raises ValueError: a text in the request contains lone surrogates.
         """
         if self.closed:

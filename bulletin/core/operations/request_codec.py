@@ -75,8 +75,8 @@ class DecodedRequest:
     :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
     :param request: the request, or the refusal if it is invalid.
     :param token: the sender's authentication token, or None.
-    :param is_for_leader: whether the sender has asked the broker to choose the leader. For a write, this
-        also means that the sender has already delayed it for a group commit.
+    :param is_for_leader: whether the sender has asked the broker to choose the leader. The leader doesn't
+        delay such a write for a group commit, because the sender has done that if it pays.
     """
 
     header: Header

@@ -53,11 +53,15 @@ class VisitorConnection(BoardConnection):
         self._writes.add(turn)
         try:
             sender, now = token or request.user, self._role.now().monotonic
-            released = self._group_commit.submit(turn, turn, sender, request.commit_delay(), now)
+            delay = request.commit_delay()
+            released = self._group_commit.submit(turn, turn, sender, delay, now)
             for each in released:
                 each.callback(None)
             await turn
-            return await super()._call(request, id_, token, is_for_leader=released != [turn], **options)
+            # A follower would only forward the write. But the leader never delays a marked one, so a small
+            # write that found no company here stays unmarked, and may join those of other clients there.
+            is_for_leader = not delay or released != [turn]
+            return await super()._call(request, id_, token, is_for_leader=is_for_leader, **options)
         finally:
             self._writes.remove(turn)
 

@@ -32,6 +32,10 @@ class GroupCommitTests(WebTestCase):
         self.request("/api/publish", body={"user": "caio", "channel": "geral", "message": "oi"})
         self.assertEqual([user for user, _ in self.sent], ["ana", "bia", "caio"])
 
+    def test_post_goes_straight_to_the_leader(self):
+        self.request("/api/publish", body={"user": "caio", "channel": "geral", "message": "oi"})
+        self.assertEqual(self.sent, [("caio", True)])
+
     def test_writes_of_one_visitor_do_not_wait(self):
         self.save_positions("ana", "ana")
         self.assertEqual(self.sent, [("ana", False)] * 2)
