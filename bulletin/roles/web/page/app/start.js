@@ -153,7 +153,7 @@ async function start() {
   findTeachersIn(chat.board);
   findHandlesIn(chat.board);
   const refresh = () => chat.loader.reloadLists();
-  startProfile(user, refresh);
+  startProfile(chat.board, refresh);
   offerBots(chat.board);
   offerTrash(chat.board);
   offerSpaces(chat.board, refresh, (name) => {

@@ -10,4 +10,5 @@ export const FIRST_LEVELS = {
   UNSAVE_BY_NUMBER: 27,
   preview_change: 27,
   set_handle: 27,
+  set_profile: 27,
 };

@@ -33,6 +33,7 @@ export const COLUMNS_MAX = 100;
 export const NEWEST_LEVEL = 27;
 
 // core/limits.py
+export const AWAY_DAYS_MAX = 366;
 export const FILE_NAME_BYTES_MAX = 1024;
 export const FILES_PER_POST = 20;
 export const NAME_BYTES_MAX = 64;

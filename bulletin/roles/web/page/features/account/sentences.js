@@ -4,9 +4,9 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
   changeName: 'Change display name',
-  changeNameHelp: 'Everybody sees this name, also on your earlier posts. You still log in as {user}.',
-  displayName: 'Display name',
-  nameTaken: 'This name looks too much like somebody else’s. Choose another one.',
+  editProfile: 'Edit profile',
+  setAway: 'Set yourself away',
+  changeAbsence: 'Change or end your absence',
   save: 'Save',
   logOutEverywhere: 'Log out everywhere',
   idleTitle: 'Are you still there?',

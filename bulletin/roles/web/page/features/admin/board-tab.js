@@ -14,6 +14,7 @@ import { handlesSection } from './handles-section.js';
 import { ownerlessChannels } from './ownerless.js';
 import { fetchPeople } from './people.js';
 import { plainSettings } from './plain-settings.js';
+import { profilesRow } from './profile-rows.js';
 import { say } from './sentences.js';
 
 /**
@@ -32,7 +33,8 @@ export function boardTab(admin) {
   const plain = plainSettings(admin);
   const purpose = purposeRows(admin);
   const joining = joiningRow(admin);
-  purpose.list.append(joining.row);
+  const profiles = profilesRow(admin);
+  purpose.list.append(joining.row, profiles.row);
   let withoutPassword = 0;
   const chosenPolicy = () => String(new FormData(form).get('policy'));
 
@@ -77,6 +79,7 @@ export function boardTab(admin) {
       contact.show(settings);
       purpose.show(settings);
       joining.show(settings);
+      profiles.show(settings);
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       const { nome = '', politica = '', criar_canais = '' } = settings;
       stored = { name: nome, policy: politica, channelPolicy: criar_canais };

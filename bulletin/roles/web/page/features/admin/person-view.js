@@ -11,10 +11,11 @@ import { lastTeacherWarning } from '../../widgets/last-teacher.js';
 import { fetchLostWebhooks, webhookOffer } from '../../widgets/lost-webhooks.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { question } from '../../widgets/question.js';
-import { askForDisplayName } from '../account/profile.js';
+import { askForDisplayName } from '../account/edit-profile.js';
 import { classesRow } from '../classes/person.js';
 import { guestRows } from './guest-rows.js';
 import { badges, isMuted, muteLabel, shownName } from './people.js';
+import { detailsRow } from './profile-rows.js';
 import { askToDeleteRecent, deleteRecentPosts, deletionOffer } from './recent-posts.js';
 import { askForRemoval } from './removal.js';
 import { say } from './sentences.js';
@@ -130,6 +131,8 @@ export function personView(admin, person, back) {
   const rename = actionRow('rename', say('displayName'), () =>
     askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
 
+  const details = detailsRow(admin, name);
+
   const words = hasTeachers() ? TEACHER_WORDS : INVITING_WORDS;
   const inviting = actionRow('allow-inviting', say(words.title), () =>
     (person.may_invite ? revoke('convida', say(words.revoke)) : set('convida', true)));
@@ -217,7 +220,7 @@ export function personView(admin, person, back) {
         icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
       element('ul', { className: 'action-rows' }, classes.row, ...guest.rows,
-        ...[reset, mute, posts, exemption, rename, inviting, role, removal, identity].map(({ row }) => row)),
+        ...[reset, mute, posts, exemption, rename, details, inviting, role, removal, identity].map(({ row }) => row)),
     ),
     async load() {
       const [{ people, guest_channels: channels = [] }, { settings }] = await Promise.all([
@@ -229,7 +232,7 @@ export function personView(admin, person, back) {
       hasProvider = Boolean(settings.provedor);
       limit = { isOn: settings.limite_ritmo === true, isExempt: settings.sem_limite?.[name] === true };
       show();
-      await classes.load();
+      await Promise.all([classes.load(), details.load()]);
     },
   };
   return view;

@@ -9,8 +9,10 @@ import { withoutMarks } from '../../model/formatting/plain.js';
 import { withChannelEvent } from '../../model/channel-settings.js';
 import { PINS, placeKey } from '../../model/places.js';
 import { involvesGuest } from '../../model/names/guests.js';
+import { shownProfile } from '../../model/names/profiles.js';
 import { showGuests } from '../../widgets/guests/header.js';
 import { orOfferReload } from '../../widgets/lazy.js';
+import { openCard } from '../person/open.js';
 import { Pins } from '../pins/pins.js';
 import { showSpaceButton } from '../../widgets/space-buttons.js';
 
@@ -150,6 +152,19 @@ export class Topic {
     return this.moderates || !(this.settings.privado || this.settings.arquivado || this.settings.anuncios || this.hasOwner);
   }
 
+  /** The script for this line is loaded when a private conversation first needs it. */
+  #showPartner() {
+    const user = this.name?.[0] === '@' ? this.name.slice(1) : '';
+    const { about, time_zone: zone, away_until: end } = shownProfile(user);
+    if (about || zone || end) {
+      this.partnerLoading ??= import('../person/header.js').then((module) => {
+        this.partner = module;
+        this.#showPartner();
+      }, console.warn);
+    }
+    this.partner?.showPartner(user, () => openCard(user, false, this.board, this));
+  }
+
   show(isEvent = false) {
     const { papel: roles, privado: secret, topico: topic } = this.settings;
     find('private').hidden = !secret || this.#isGroup;
@@ -158,6 +173,7 @@ export class Topic {
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
     showSpaceButton(this.board, this.channel);
+    this.#showPartner();
     showGuests(this.settings, () => this.#openDialog());
     find('settings-open').hidden = !roles || this.#isGroup;
     if (roles) this.board.setDetails(this.channel, this.settings);

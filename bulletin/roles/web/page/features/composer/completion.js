@@ -145,11 +145,12 @@ export class Completion {
   #show(suggestions) {
     this.#suggestions = suggestions;
     this.list.replaceChildren(...suggestions.map((suggestion, index) => {
-      const { user, sign, label, detail } = suggestion;
+      const { user, sign, label, detail, about } = suggestion;
       return element('li', { role: 'option', id: `name-${index}`, onclick: () => this.#choose(suggestion) },
         user ? avatar(user) : element('span', { className: 'sign', 'aria-hidden': 'true' }, sign),
         element('bdi', {}, label),
-        ...(detail ? [element('bdi', { className: 'muted' }, detail)] : []));
+        ...(detail ? [element('bdi', { className: 'muted' }, detail)] : []),
+        ...(about ? [element('small', { className: 'muted' }, element('bdi', {}, about))] : []));
     }));
     this.list.hidden = !suggestions.length;
     this.#select(0);

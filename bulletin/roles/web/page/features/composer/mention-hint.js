@@ -1,10 +1,11 @@
 // @ts-check
-// The note above the composer that tells a writer of mentions that have reached nobody, or will.
+// The note above the composer that tells a writer of mentions that have reached nobody, or will, and of absences.
 
 import { ignoreRefusal, insist, write } from '../../api/ask.js';
 import { CLOSE, element, icon } from '../../basics/dom.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { displayName } from '../../model/names/directory.js';
+import { isAway } from '../../model/names/profiles.js';
 import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 import { say } from '../inbox/sentences.js';
 import { afterWrongSigns, meantBy, stemsOf, withFullName } from './near-mentions.js';
@@ -14,7 +15,11 @@ const OFFERS_MAX = 4;
 
 export class MentionHint {
   #checks = 0;
-  #warning = element('div', {}, element('p', {}, say('allWillBeDenied')));
+  #warning = element('div');
+  #previewAgain = () => {};
+  #hasAskedForTexts = false;
+  /** @type {typeof import('../../model/names/profile-texts.js').absencesIn | undefined} */
+  #absencesIn;
 
   /**
    * @param {import('../../state/store.js').Store} board
@@ -38,12 +43,26 @@ export class MentionHint {
   }
 
   /**
-   * Warns of an @all that the user may not use, for as long as it is in the text that they are typing.
+   * Warns of an @all that the user may not use, and of absent people, while the text that they are typing has them.
    * @param {string} text
    * @param {boolean} isAllDenied
    */
   preview(text, isAllDenied) {
-    if (!isAllDenied || !timesCalled(text, '', this.board.people, true)) this.#warning.remove();
+    const { user, people } = this.board;
+    this.#previewAgain = () => this.preview(text, isAllDenied);
+    const mayNameAbsent = text.includes('@') && [...people].some(isAway);
+    if (mayNameAbsent && !this.#hasAskedForTexts) {
+      this.#hasAskedForTexts = true;
+      import('../../model/names/profile-texts.js').then(({ absencesIn }) => {
+        this.#absencesIn = absencesIn;
+        this.#previewAgain();
+      }, console.warn);
+    }
+    const lines = (mayNameAbsent && this.#absencesIn?.(text, user, people)) || [];
+    if (isAllDenied && timesCalled(text, '', people, true)) lines.unshift(say('allWillBeDenied'));
+    // A screen reader repeats whatever is drawn again.
+    if (this.#warning.textContent !== lines.join('')) this.#warning.replaceChildren(...lines.map((line) => element('p', {}, line)));
+    if (!lines.length) this.#warning.remove();
     else if (!this.#warning.isConnected) this.region.replaceChildren(this.#warning);
   }
 

@@ -6,6 +6,7 @@ import { maskFormulas, mayEndInFormula } from '../../model/formatting/formulas.j
 import { UNSPACED, timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, nameToMention, namesOf } from '../../model/names/directory.js';
 import { isEndedGuest } from '../../model/names/guests.js';
+import { isAway, shownProfile } from '../../model/names/profiles.js';
 import { isGuest } from '../../model/names/teachers.js';
 import { EMOJI } from '../../widgets/emoji/table.js';
 import { say } from '../inbox/sentences.js';
@@ -19,6 +20,7 @@ const MOST = 6;
  * @property {string} [user] Whose avatar is shown.
  * @property {string} [sign] What is shown in place of an avatar.
  * @property {string} [detail]
+ * @property {string} [about] A second line, from a person's profile.
  */
 
 /**
@@ -80,7 +82,8 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, handles, b
   const ordered = new Set([...exact, ...preferred.filter((user) => found.has(user)), ...found]);
   const ranked = insideLast([...ordered], typed, namesOf).slice(0, MOST).map((user) => {
     const label = displayName(user);
-    return { text: `@${nameToMention(user)}`, label, user, detail: label === user ? '' : user };
+    const about = [isAway(user) && say('away'), shownProfile(user).about].filter(Boolean).join(' · ');
+    return { text: `@${nameToMention(user)}`, label, user, detail: label === user ? '' : user, ...(about && { about }) };
   });
   const free = mayMentionAll() ? everyoneWords(people()) : [];
   const word = [say('everyoneWord'), ...free].find((each) => free.includes(each) && each.startsWith(typed.toLowerCase()));

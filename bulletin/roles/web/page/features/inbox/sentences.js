@@ -27,6 +27,7 @@ export const say = teamSentenceTable({
   closeMatchesCut: 'Close matches may be missing. Name a channel with in: to look for them there.',
   indexing: 'The board is still indexing posts. For now, lists may be incomplete and counts wrong.',
   allDenied: 'Your @all notified nobody. In this channel, only moderators can use it.',
+  away: 'Away',
   allWillBeDenied: 'Only moderators can notify everybody in this channel. Mention people by name instead.',
   outsiders: 'Not notified: {names}. Only the two of you see this conversation.',
   dismiss: 'Dismiss',

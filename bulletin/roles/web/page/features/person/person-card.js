@@ -8,9 +8,12 @@ import { navigate } from '../../basics/navigation.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { hasEnded, involvesGuest } from '../../model/names/guests.js';
+import { profileTexts, say as sayOfProfile } from '../../model/names/profile-texts.js';
+import { hasProfiles } from '../../model/names/profiles.js';
 import { readable } from '../../model/names/readable.js';
 import { say } from '../../model/names/sentences.js';
 import { isTeacher } from '../../model/names/teachers.js';
+import { findPeople } from '../../state/people-requests.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { avatar } from '../../widgets/people/avatar.js';
 import { badge, guestBadge, teacherBadge } from '../../widgets/people/badge.js';
@@ -25,6 +28,14 @@ const CHANNEL_ROLES = /** @type {const} */ ({ dono: 'channelOwner', moderador: '
  * @param {...(Node | string)} description
  */
 const fact = (term, ...description) => [element('dt', { className: 'muted' }, term), element('dd', {}, ...description)];
+
+/** @param {string} user */
+function profileFacts(user) {
+  const { about, time_zone: time, away_until: day, away_note: note } = profileTexts(user);
+  const absence = day && element('span', { className: 'away' }, sayOfProfile('until', { day }));
+  return /** @type {const} */ ([['about', about], ['time_zone', time], ['away_until', absence], ['away_note', note]])
+    .flatMap(([field, text]) => (text ? fact(sayOfProfile(field), element('bdi', {}, text)) : []));
+}
 
 /**
  * @param {Replies.Profile} person
@@ -58,7 +69,10 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
   showOnce(dialog);
   try {
     // The list leaves out a name that a webhook has taken since.
-    const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];
+    const [person] = isWebhook ? [] : (await Promise.all([
+      read('people', { which: user }),
+      hasProfiles(board) && findPeople(board, { names: [user] }), // A cached stranger's profile may be old.
+    ]))[0].people;
     if (!person && !isWebhook && board.settings.visitante) { // somebody out of the guest's sight
       note.textContent = say('mayNotWrite');
       return;
@@ -69,6 +83,7 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
     if (person?.removed) return;
     note.textContent = !person ? say('webhook') : person.has_password ? '' : say('noPassword');
     if (!person) return;
+    facts.append(...profileFacts(user));
     const write = () => {
       dialog.close();
       navigate(address(`@${user}`));

@@ -24,6 +24,8 @@ export function hideDisplayNames(users) {
   blockedUsers = new Set(users);
 }
 
+export const isBlockedUser = (/** @type {string} */ user) => blockedUsers.has(user);
+
 /** @type {(() => void)[]} */
 const listeners = [];
 
