@@ -89,7 +89,8 @@ def _describe(show: Printer, post: ScheduledPost) -> list[str]:
     place = shown_name(show.spaces.label(post.channel) if post.channel else post.receiver)
     reply = f" ↩ {post.reply}" if post.reply and post.channel else ""
     first, *rest = escaped_lines(post.message)
-    head = f"{post.number} {describe_time(show, post.at, post.time_zone)} → {place}{reply}: {first}"
+    time = describe_time(show, post.at, post.time_zone, post.weekdays)
+    head = f"{post.number} {time} → {place}{reply}: {first}"
     return [head, *(CONTINUATION_PREFIX + line for line in rest)]
 
 

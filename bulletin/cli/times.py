@@ -1,6 +1,7 @@
 """Reads the time of a scheduled post or a reminder, and describes it."""
 
 import re
+from collections.abc import Iterable, Sequence
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from typing import Final
 
@@ -104,10 +105,20 @@ def _wall_clock(seconds: float, zone: tzinfo | None) -> datetime:
     return datetime.fromtimestamp(seconds, zone).replace(tzinfo=None)
 
 
-def describe_time(show: Printer, seconds: float, weekly_zone: str = "") -> str:
+def name_weekdays(show: Printer, weekdays: Iterable[int]) -> str:
+    """Return the names of days, of which 1 is Monday."""
+    return ", ".join(show.translate(WEEKDAYS[day - 1]) for day in weekdays)
+
+
+def describe_time(show: Printer, seconds: float, weekly_zone: str = "", weekdays: Sequence[int] = ()) -> str:
     """Return a time with its weekday and offset, which show a slip in the date or the zone."""
     local = datetime.fromtimestamp(seconds, UTC).astimezone(show.zone)
     text = f"{show.translate(WEEKDAYS[local.weekday()])} {local.isoformat(' ', 'seconds')}"
     if not weekly_zone:
         return text
+    if len(weekdays) > 1:
+        days = name_weekdays(show, weekdays)
+        return show.translate(
+            N_("{time}, then every {days} ({zone})"), time=text, days=days, zone=weekly_zone
+        )
     return show.translate(N_("{time}, then every week ({zone})"), time=text, zone=weekly_zone)

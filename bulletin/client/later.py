@@ -45,9 +45,9 @@ def _seconds(when: When) -> float:
     return float(when)
 
 
-def _zone_of(when: When) -> str:
-    """Return the zone whose wall clock a weekly post follows: that of its time, or else this machine's."""
-    return getattr(getattr(when, "tzinfo", None), "key", None) or local_zone()
+def _zone_of(when: When, present: str = "") -> str:
+    """Return the zone that a weekly post follows: that of its time, its present one, or this machine's."""
+    return getattr(getattr(when, "tzinfo", None), "key", None) or present or local_zone()
 
 
 class LaterOperations(CommunityOperations):
@@ -178,6 +178,7 @@ class LaterOperations(CommunityOperations):
         """Change a scheduled post's text or time, but not its files.
 
         A stopped one resumes if its time is ahead, or if it is weekly.
+        A weekly one keeps its time zone unless ``at`` has a `ZoneInfo`, and its days if it has several.
         """
         post, message = await self.scheduled_post(number), clean_text(text)
         if message and post.files:
@@ -187,9 +188,12 @@ class LaterOperations(CommunityOperations):
         if at is None and weekly and not post.is_weekly:
             at = post.at
         elif at is None and post.is_weekly and post.is_stopped and post.at <= (now := time.time()):
-            following = next_time(wall_time_of(post.at, post.time_zone), now)
-            request = partial(request, at=following, time_zone=post.time_zone)
-        await self.ask(request() if at is None else request(at=_seconds(at), time_zone=_zone_of(at)))
+            at = next_time(wall_time_of(post.at, post.time_zone, post.weekdays), now)
+        if at is not None:
+            # With the days, the board moves a time that is on none of them.
+            days = post.weekdays if len(post.weekdays) > 1 and weekly is not False else ()
+            request = partial(request, at=_seconds(at), time_zone=_zone_of(at, post.time_zone), weekdays=days)
+        await self.ask(request())
 
     async def send_scheduled(self, number: int) -> Posted:
         """Send a scheduled post now, even a stopped one. A weekly one then goes on."""

@@ -845,6 +845,12 @@ class Reason(Enum):
         N_("A public channel needs no approval. Choose a space or a private channel."),
     )
     BLOCKS_SELF = ("proprio_nome", N_("You can't block yourself. Choose somebody else."))
+    INVALID_QUIET_DAYS = (
+        "dias_de_sossego_invalidos",
+        N_(
+            "Give the days, from 1 for Monday to 7 for Sunday, and a time zone, such as 67 America/Sao_Paulo."
+        ),
+    )
     INVALID_QUIET_HOURS = (
         "sossego_invalido",
         N_("Give two different times and a time zone, such as 22:00-07:00 America/Sao_Paulo."),

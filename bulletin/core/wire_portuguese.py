@@ -46,6 +46,7 @@ WIRE_PORTUGUESE: Final = {
     'Another channel already has this title, or a similar one. Change the title of one of them.': 'Outro canal já tem este título, ou um parecido. Mude o título de um deles.',
     'Another request already used this id. Use a new one.': 'Este id já foi usado em outro pedido. Use um id novo.',
     'Did you mean {name}?': 'Você quis dizer {name}?',
+    'Give the days, from 1 for Monday to 7 for Sunday, and a time zone, such as 67 America/Sao_Paulo.': 'Informe os dias, de 1 para segunda-feira a 7 para domingo, e um fuso horário, como 67 America/Sao_Paulo.',
     'Give two different times and a time zone, such as 22:00-07:00 America/Sao_Paulo.': 'Informe dois horários diferentes e um fuso horário, como 22:00-07:00 America/Sao_Paulo.',
     "Guests can't do this. Ask a member or an administrator.": 'Visitantes não podem fazer isso. Peça a um membro ou a um administrador.',
     'If you are a member of this board, type your full name, as you did when you joined. Otherwise ask for a new invitation link.': 'Se você já participa deste mural, digite o seu nome completo, como quando entrou. Se não, peça um novo link de convite.',

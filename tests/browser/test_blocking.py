@@ -84,7 +84,12 @@ class BlockingTests(BrowserCase):
             self.assertEqual(ana.run(ENTER_TIME, ana.find("#quiet-0"), start), is_valid)
         click("#quiet-save")
         ana.find("#quiet-off")
-        click("#toggle-pause")
+        click(".weekdays [value='6']", ".weekdays [value='7']", "#pause-tomorrow")
+        ana.find("#end-pause")
+        click("#quiet-days-save")  # The pause has kept the unsaved days.
+        ana.expect(lambda: write("settings", **logins["ana"])["settings"]["dias_de_sossego"][:3]).to_equal(
+            "67 "
+        )
         ana.set_viewport(390, 760)
         self.check_screen(ana, "quiet-hours")
         settings = write("settings", **logins["ana"])["settings"]

@@ -2,7 +2,7 @@
 
 import tempfile
 import time
-from datetime import datetime
+from datetime import datetime, timedelta
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
@@ -311,6 +311,39 @@ class LaterTests(BrowserCase):
         ana.find("#question [name=inAnHour]").click()
         self.confirm(ana)
         ana.expect_value("#ask-title").to_equal("")
+
+    def test_series_on_workdays_stays_in_its_zone_when_it_is_edited_across_the_date_line(self):
+        def tap_days(days):
+            for day in days:
+                ana.find(f"#question .weekdays [value='{day}']").click()
+
+        def series():
+            [entry] = self.scheduled()
+            return datetime.fromtimestamp(entry["at"], ZoneInfo(entry["time_zone"])), entry["weekdays"]
+
+        today = datetime.now(ZoneInfo(ZONE))
+        monday = (today + timedelta(days=14 - today.weekday())).replace(
+            hour=9, minute=30, second=0, microsecond=0
+        )
+        ana = self.ana()
+        ana.find("#text").send_keys("Stand-up")
+        ana.find("#send-later").click()
+        ana.run(SET_TIME, f"{monday - timedelta(days=1):%Y-%m-%dT%H:%M}")
+        ana.find("#question .tick input").click()
+        tap_days("71234")  # The date has ticked Sunday.
+        self.confirm(ana)
+        self.assertEqual(series(), (monday, [1, 2, 3, 4]))
+
+        ana.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Pacific/Pago_Pago"})
+        ana.find("#composer .scheduled").click()
+        ana.find(f"{WAITING} [name=edit]").click()
+        ana.expect_value("#question [name=zone]").to_equal(ZONE)
+        ana.expect_value("#question [type=datetime-local]").to_equal(f"{monday:%Y-%m-%dT%H:%M}")
+        tap_days("5")
+        self.check_screen(ana, "series-in-another-zone")
+        self.confirm(ana)
+        due, days = series()
+        self.assertEqual((due, due.tzinfo.key, days), (monday, ZONE, [1, 2, 3, 4, 5]))
 
     def reminders(self):
         return [(entry["at"], entry["message"]) for entry in self.scheduled()]

@@ -1,7 +1,7 @@
 """Tests the commands and slash commands for saved posts, reminders and scheduled posts."""
 
 import tempfile
-from datetime import datetime
+from datetime import datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 from zoneinfo import ZoneInfo
@@ -150,6 +150,21 @@ class CommandTests(ConversationTestCase):
         self.patch(library, "time", SimpleNamespace(time=lambda: self.board.now.wall))
         [post] = self.records("ana", f"scheduled edit {number}")
         self.assertEqual((post["at"], post.get("stopped")), (WALL_TIME + 3600 + 7 * 86_400, None))
+
+    def test_series_keeps_its_days_and_its_zone_through_edits_in_another_zone(self):
+        zone = ZoneInfo("Pacific/Auckland")
+        today = datetime.fromtimestamp(WALL_TIME, zone)
+        monday = (today + timedelta(days=14 - today.weekday())).replace(hour=9, minute=30, second=0)
+        series = {"at": monday.timestamp(), "weekdays": [1, 3], "time_zone": zone.key}
+        ana = {"user": "ana", "token": self.board.account("ana")}
+        number = self.board.do("schedule", **ana, channel="geral", message="oi", **series)["number"]
+        self.assertIn("Monday, Wednesday", self.run_as("ana", "scheduled")[0])
+        self.patch(library, "local_zone", lambda: "Pacific/Honolulu")
+        tuesday, wednesday = ((monday + timedelta(days)).replace(hour=11) for days in (1, 2))
+        [post] = self.records("ana", f"scheduled edit {number} --at {tuesday.isoformat()}")
+        self.assertEqual({key: post[key] for key in series}, series | {"at": wednesday.timestamp()})
+        [post] = self.records("ana", f"scheduled edit {number} --once --at {tuesday.isoformat()}")
+        self.assertEqual((post["at"], post.get("weekdays")), (tuesday.timestamp(), None))
 
     def test_slips_post_nothing(self):
         for user, options, status in (

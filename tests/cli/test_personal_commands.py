@@ -22,12 +22,29 @@ class PersonalCommandTests(ConversationTestCase):
             ("", "23:00-06:00 America/Sao_Paulo"),
             ("OFF", None),
         ):
-            self.check(f"quiet {words}", [{"quiet_hours": hours, "paused_until": None}], hours or "")
+            self.check(
+                f"quiet {words}",
+                [{"quiet_hours": hours, "quiet_days": None, "paused_until": None}],
+                hours or "",
+            )
         for words, seconds in (("pause", 3600), ("pausar 30 min", 1800)):
             (until,) = self.values("paused_until", "ana", f"quiet {words}")
             self.assertApproximates(until, self.board.now.wall + seconds, 5)
         self.assertEqual(len(self.run_as("ana", "quiet")), 2)
-        self.check("quiet resume", [{"quiet_hours": None, "paused_until": None}])
+        self.check("quiet resume", [{"quiet_hours": None, "quiet_days": None, "paused_until": None}])
+
+    def test_quiet_days(self):
+        self.patch(quiet, "local_zone", lambda: "Europe/Lisbon")
+        for words, days, named in (
+            ("days 7,6", "67 Europe/Lisbon", "Saturday, Sunday"),
+            ("dias 5 America/Sao_Paulo", "5 America/Sao_Paulo", "Friday"),
+            ("days off", None, ""),
+        ):
+            self.check(
+                f"quiet {words}", [{"quiet_hours": None, "quiet_days": days, "paused_until": None}], named
+            )
+        for wrong in ("days", "days 8", "days weekend"):
+            self.run_as("ana", f"quiet {wrong}", status=1)
 
     def test_blocks_and_muted_conversations(self):
         for line, user in (("block @CAIO", "caio"), ("block bia", "bia")):

@@ -147,6 +147,8 @@ def later(board):
     board.do(
         "ana", "send_scheduled", number=board.do("ana", "schedule", **reply, keep_waiting=True)["number"]
     )
+    number = board.do("ana", "schedule", **reply, **weekly, weekdays=[1, 2, 3, 4, 5])["number"]
+    board.do("ana", "reschedule", number=number, at=tomorrow, weekdays=[1, 3], **weekly)
 
 
 @scene

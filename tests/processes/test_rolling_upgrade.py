@@ -48,6 +48,7 @@ LOG_ADDITIONS = {
     "13.about": "`ImportUser` needs level 27 for it",
     "6.kept_guests": "`SetSetting` needs level 27 for it",
     "29.keeps_links": "`SetRoles` needs level 27 for it",
+    "111.sets_days": "`ReschedulePost` needs level 27 for it",
     "110.keeps_waiting": "`SchedulePost` needs level 27 for it",
     **dict.fromkeys(("116.number", "117.number"), "`SavePost` needs level 27 for it"),
 }

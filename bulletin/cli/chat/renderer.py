@@ -26,11 +26,11 @@ from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.attention import OUTSIDE, UNFOLLOWED, Viewer, is_reminder
 from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_HOURS
+from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_MENTIONS, PAUSE, QUIET_DAYS, QUIET_HOURS
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.formatting.names import delimited
-from bulletin.core.notifications.quiet_hours import covers
+from bulletin.core.notifications.quiet_hours import covers_any
 from bulletin.core.operations.basics import CreateChannel, Send
 from bulletin.core.wire.publications import Published
 from bulletin.i18n import UserError
@@ -318,13 +318,13 @@ class Renderer(Printer):
     def _viewer(self, post: Published) -> Viewer:
         """Return the attention rule's inputs for a post."""
         blocked = frozenset(self.settings.get("autores_bloqueados", ()))
-        hours, times = self.settings.get(QUIET_HOURS), (post.written, self.now().wall)
+        times = post.written, self.now().wall
         return Viewer(
             self.user,
             blocked=blocked | {post.user} if post.owner in blocked else blocked,
             blocked_webhooks=frozenset(map(tuple, self.settings.get("ganchos_bloqueados", ()))),
             is_quiet=min(times) < (self.settings.get(PAUSE) or 0)
-            or bool(hours and any(covers(hours, int(time // 60)) for time in times)),
+            or any(covers_any(self.settings.get(period), times) for period in (QUIET_HOURS, QUIET_DAYS)),
         )
 
     def _remember(self, post: Published, *, new: bool) -> None:

@@ -187,6 +187,8 @@ class Gate:
     """Of the saved messages to erased people that share a ``seq``, one is removed by its number, never all."""
     LATER_KEEPS_WAITING: Final = 16
     """A scheduled reply can keep its question waiting."""
+    LATER_WEEKDAYS: Final = 16
+    """A scheduled post can repeat on several days, which older servers would take for one."""
     POLLS_LOCKED: Final = 16
     """Only a channel's staff can reopen a poll that they have closed."""
     SEARCH_EXCLUDES: Final = 16

@@ -739,6 +739,11 @@ QUIET_HOURS: Final = declare("sossego quiet_hours", Scope.OWN, Key.NONE, line(NA
     personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference")
 """See :mod:`bulletin.core.notifications.quiet_hours`."""
 
+QUIET_DAYS: Final = declare("dias_de_sossego quiet_days", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
+    personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference", first_level=27)
+"""Whole weekdays without notifications. Released terminals would fail on them inside :data:`QUIET_HOURS`."""
+
 PAUSE: Final = declare("pausa pause", Scope.OWN, Key.NONE, SECONDS,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.IF_BOTH,
     personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference")

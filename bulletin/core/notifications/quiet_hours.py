@@ -1,10 +1,13 @@
-"""Parses and evaluates quiet hours, which are stored as text: ``22:00-07:00 America/Sao_Paulo``.
+"""Parses and evaluates quiet hours and quiet days, which are stored as text.
 
-They follow the zone's wall clock, so a night is an hour shorter when daylight saving time begins. No command
+Hours look like ``22:00-07:00 America/Sao_Paulo``. Days look like ``67 Europe/Berlin``, where 1 is Monday.
+
+Both follow the zone's wall clock, so a night is an hour shorter when daylight saving time begins. No command
 depends on them, so servers may have different time zone databases.
 """
 
 import re
+from collections.abc import Iterable
 from datetime import UTC, datetime, tzinfo
 from functools import cache, lru_cache
 from typing import Final
@@ -14,6 +17,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 
 TIME_PATTERN: Final = "([01]?[0-9]|2[0-3]|24(?![:h.](?!00)[0-9]))(?:[:h.]([0-5][0-9])|h)?"
 _HOURS: Final = re.compile(rf"{TIME_PATTERN} ?[-\u2013] ?{TIME_PATTERN} (.+)", re.IGNORECASE)
+_DAYS: Final = re.compile("([1-7](?:,? ?[1-7])*) (.+)")
 
 
 @cache
@@ -35,6 +39,14 @@ def normalize_quiet_hours(text: object, field: str) -> str:
     raise Refusal(Code.INVALID_FIELD, field, Reason.INVALID_QUIET_HOURS)
 
 
+def normalize_quiet_days(text: object, field: str) -> str:
+    """Return the stored form of weekdays and their time zone, or raise `Refusal`."""
+    match = _DAYS.fullmatch(" ".join(text.split())) if isinstance(text, str) else None
+    if match and (zone := find_zone(match[2])):
+        return f"{''.join(day for day in '1234567' if day in match[1])} {zone}"
+    raise Refusal(Code.INVALID_FIELD, field, Reason.INVALID_QUIET_DAYS)
+
+
 @cache
 def load_zone(name: str) -> tzinfo:
     try:
@@ -44,9 +56,17 @@ def load_zone(name: str) -> tzinfo:
 
 
 @lru_cache(maxsize=4096)
-def covers(hours: str, minute: int) -> bool:
-    """Return whether stored quiet hours include a minute since the epoch. They exclude their end."""
-    interval, zone = hours.split(" ")
-    start, end = interval.split("-")
-    local = f"{datetime.fromtimestamp(minute * 60, load_zone(zone)):%H:%M}"
-    return start <= local < end if start < end else not end <= local < start
+def covers(stored: str, minute: int) -> bool:
+    """Return whether stored quiet hours or days include a minute since the epoch. Hours exclude their end."""
+    period, zone = stored.split(" ")
+    local = datetime.fromtimestamp(minute * 60, load_zone(zone))
+    if period.isdigit():
+        return str(local.isoweekday()) in period
+    start, end = period.split("-")
+    clock = f"{local:%H:%M}"
+    return start <= clock < end if start < end else not end <= clock < start
+
+
+def covers_any(stored: str | None, times: Iterable[float]) -> bool:
+    """Return whether quiet hours or days are set, and include any of these seconds since the epoch."""
+    return bool(stored and any(covers(stored, int(time // 60)) for time in times))

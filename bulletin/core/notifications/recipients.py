@@ -36,12 +36,13 @@ from bulletin.core.board.settings import (
     OWNER,
     PAUSE,
     PUSH,
+    QUIET_DAYS,
     QUIET_HOURS,
     READ_POSITION,
     THREADED,
 )
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.notifications.quiet_hours import covers
+from bulletin.core.notifications.quiet_hours import covers_any
 from bulletin.core.value_class import value
 
 CANDIDATES_PER_TURN: Final = 250
@@ -81,31 +82,30 @@ def expired_subscriptions(settings: BoardSettings, user: str, time: float) -> li
 
 
 def is_quiet(settings: BoardSettings, user: str, *times: float) -> bool:
-    """Return whether a user's quiet hours or pause cover any of these times.
+    """Return whether a user's quiet hours, quiet days or pause cover any of these times.
 
     Pass both a post's time and the present, so that the night's posts don't notify in the morning.
     """
-    hours = settings.get(QUIET_HOURS, user)
-    return _is_paused(settings, user, times) or (hours is not None and _covers_any(hours, times))
+    return (
+        _is_paused(settings, user, times)
+        or covers_any(settings.get(QUIET_HOURS, user), times)
+        or covers_any(settings.get(QUIET_DAYS, user), times)
+    )
 
 
 def quiet_users(settings: BoardSettings, among: AbstractSet[str], *times: float) -> set[str]:
     """Return those of some users for whom `is_quiet` holds."""
-    by_hours = settings.attention.users_with_quiet_hours
-    intervals = by_hours.keys()
-    if len(among) <= len(intervals):
+    by_period = settings.attention.users_by_quiet_period
+    periods = by_period.keys()
+    if len(among) <= len(periods):
         return {user for user in among if is_quiet(settings, user, *times)}
     paused = {user for user in settings.by_subject(PAUSE).keys() & among if _is_paused(settings, user, times)}
-    return paused.union(*[by_hours[hours] & among for hours in intervals if _covers_any(hours, times)])
+    return paused.union(*[by_period[period] & among for period in periods if covers_any(period, times)])
 
 
 def _is_paused(settings: BoardSettings, user: str, times: Iterable[float]) -> bool:
     until = settings.get(PAUSE, user)
     return until is not None and until > int(min(times))
-
-
-def _covers_any(hours: str, times: Iterable[float]) -> bool:
-    return any(covers(hours, int(time // 60)) for time in times)
 
 
 def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[str] = ()) -> Viewer:

@@ -1,31 +1,48 @@
-"""The time of a weekly post, which is stored as text: ``1 08:00:00 America/Sao_Paulo`` is on Mondays.
+"""The time of a weekly post, which is stored as text: ``1,3 08:00:00 America/Sao_Paulo``.
 
-It follows the zone's wall clock. A time that summer time skips comes an hour later, in that week only.
+The days are those of the zone, from 1 for Monday to 7 for Sunday. They need their commas, since level 26 would
+read ``12345`` as one day. The time follows the zone's wall clock. One that summer time skips comes an hour
+later, on that day only.
 """
 
+from collections.abc import Iterable
 from datetime import datetime, time, timedelta
 
 from bulletin.core.notifications.quiet_hours import load_zone
 
 
-def wall_time_of(due: float, zone: str) -> str:
-    """Return the weekly time that includes the instant ``due``."""
+def wall_time_of(due: float, zone: str, weekdays: Iterable[int] = ()) -> str:
+    """Return the weekly time with the time of day of the instant ``due``, and by default with its day."""
     local = datetime.fromtimestamp(due, load_zone(zone))
-    return f"{local.isoweekday()} {local:%H:%M:%S} {zone}"
+    days = sorted(set(weekdays)) or [local.isoweekday()]
+    return f"{','.join(map(str, days))} {local:%H:%M:%S} {zone}"
 
 
 def zone_of(weekly: str) -> str:
     return weekly.rpartition(" ")[2]
 
 
+def weekdays_of(weekly: str) -> tuple[int, ...]:
+    return tuple(map(int, weekly.partition(" ")[0].split(","))) if weekly else ()
+
+
+def first_time(due: float, zone: str, weekdays: tuple[int, ...]) -> float:
+    """Return ``due`` if it is on one of the days or there are none, or else its time on the next of them."""
+    if not weekdays or datetime.fromtimestamp(due, load_zone(zone)).isoweekday() in weekdays:
+        return due
+    return next_time(wall_time_of(due, zone, weekdays), due)
+
+
 def next_time(weekly: str, after: float) -> float:
     """Return the first instant of a weekly time that is later than ``after``."""
-    weekday, clock, name = weekly.split(" ")
-    zone = load_zone(name)
+    _, clock, name = weekly.split(" ")
+    zone, weekdays = load_zone(name), weekdays_of(weekly)
     today = datetime.fromtimestamp(after, zone).date()
-    day = today + timedelta(days=(int(weekday) - today.isoweekday()) % 7)
-    this_week, next_week = (
-        datetime.combine(each, time.fromisoformat(clock), zone).timestamp()
-        for each in (day, day + timedelta(weeks=1))
+    # Summer time can move yesterday's time past midnight.
+    days = (today + timedelta(days=offset) for offset in range(-1, 8))
+    times = (
+        datetime.combine(day, time.fromisoformat(clock), zone).timestamp()
+        for day in days
+        if day.isoweekday() in weekdays
     )
-    return this_week if this_week > after else next_week
+    return next(each for each in times if each > after)

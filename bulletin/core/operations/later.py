@@ -12,11 +12,11 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName
 from bulletin.core.limits import CLOCK_MAX, KIB
 from bulletin.core.notifications.quiet_hours import find_zone
-from bulletin.core.notifications.weekly import wall_time_of
+from bulletin.core.notifications.weekly import first_time, wall_time_of
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import REPLY
 from bulletin.core.operations.files import FILES, Attachment, WriteWithFiles
-from bulletin.core.operations.later_replies import Later, SavedPage, Scheduled
+from bulletin.core.operations.later_replies import WEEKDAY_LIST, Later, SavedPage, Scheduled
 from bulletin.core.operations.replies import Amended, Noted, Posted
 from bulletin.core.operations.request_fields import (
     BEFORE,
@@ -53,6 +53,8 @@ def _zone(raw: object, field: str) -> str:
 _RECEIVER: Final = Field("receptor dst to", validation.name, "")
 _AT: Final = Field("quando at", _time, number=True)
 _ZONE: Final = Field("fuso_horario time_zone", _zone, "")
+_WEEKLY: Final = Field("semanal weekly", is_true, None)
+_WEEKDAYS: Final = Field("dias_da_semana weekdays", WEEKDAY_LIST, (), pack=list)
 _LANGUAGE: Final = Field("idioma language", validation.name, "")
 _NUMBER: Final = number_field("numero number", 1, CLOCK_MAX, required=True)
 _NOTE: Final = validation.Text(NOTE_BYTES_MAX, validation.is_blank, validation.CONTROL_IN_TEXT)
@@ -122,12 +124,25 @@ class RemindOfPost(Write[Scheduled]):
         return Scheduled(answer.clock, self.at)
 
 
+def _check_weekdays(request: SchedulePost | ReschedulePost, fields: Fields) -> None:
+    """Refuse days that lack a time or its zone, or that come with a false ``weekly``."""
+    if not request.weekdays:
+        return
+    if request.at is None:
+        _AT.refuse_missing(fields)
+    if not request.time_zone:
+        _ZONE.refuse_missing(fields)
+    if _WEEKLY.read(fields) is False:
+        raise Refusal(Code.INVALID_FIELD, "semanal")
+
+
 def _read_schedule(fields: Fields) -> SchedulePost:
     request = _read_addressed(SchedulePost, fields)
     if request.is_anonymous:
         raise Refusal(Code.FORBIDDEN, "anonima", Reason.ANONYMOUS_NOT_SCHEDULED)
     if request.is_weekly and not request.time_zone:
         _ZONE.refuse_missing(fields)
+    _check_weekdays(request, fields)
     return request
 
 
@@ -138,6 +153,8 @@ class SchedulePost(WriteWithFiles[Scheduled]):
 
     :param at: the time, in seconds since the epoch.
     :param is_weekly: whether to repeat it every week, at the same wall time in ``time_zone``.
+    :param weekdays: repeats it on these days of ``time_zone``, from 1 for Monday to 7 for Sunday. If ``at`` is on
+        another day, it begins on the next of them.
     :param language: the language of the note that says why it was not sent.
     :param is_anonymous: is refused, so that an anonymous question never appears under its author's name.
     :param keeps_waiting: whether a reply is followed by ``keep_waiting``, unless its question is resolved by then.
@@ -155,15 +172,21 @@ class SchedulePost(WriteWithFiles[Scheduled]):
     language: Annotated[str, _LANGUAGE] = ""
     is_anonymous: Annotated[bool, Field("anonima anonymous", is_true, default=False)] = False
     keeps_waiting: Annotated[bool, Field("em_espera keep_waiting", is_true, default=False)] = False
+    weekdays: Annotated[tuple[int, ...], _WEEKDAYS] = ()
+
+    @property
+    def due(self) -> float:
+        return first_time(self.at, self.time_zone, self.weekdays)
 
     def first_level(self) -> int:
-        return 27 if self.keeps_waiting else self.operation.first_level
+        return 27 if self.keeps_waiting or self.weekdays else self.operation.first_level
 
     def draft(self) -> Draft:
-        weekly = wall_time_of(self.at, self.time_zone) if self.is_weekly else ""
+        repeats = self.is_weekly or self.weekdays
+        weekly = wall_time_of(self.at, self.time_zone, self.weekdays) if repeats else ""
         files = tuple(file.entry() for file in self.files)
         new = scheduling.NewWaitingPost(
-            not self.channel, self.at, weekly, self.language, self.reply, files, self.keeps_waiting
+            not self.channel, self.due, weekly, self.language, self.reply, files, self.keeps_waiting
         )
         return scheduling.SCHEDULE.draft(self.channel or self.receiver, new, self.message)
 
@@ -171,10 +194,16 @@ class SchedulePost(WriteWithFiles[Scheduled]):
         return [ChannelName(self.channel, "canal") if self.channel else UserName(self.receiver, "receptor")]
 
     def result(self, answer: Answer, _board: BoardState) -> Scheduled:
-        return Scheduled(answer.clock, self.at)
+        return Scheduled(answer.clock, self.due)
 
 
-@operation("reagendar", "reschedule", budget=budgets.WRITE)
+def _read_reschedule(fields: Fields) -> ReschedulePost:
+    request = from_fields(ReschedulePost, fields)
+    _check_weekdays(request, fields)
+    return request
+
+
+@operation("reagendar", "reschedule", budget=budgets.WRITE, read=_read_reschedule)
 @value
 class ReschedulePost(Write[Noted]):
     """A request to edit a scheduled post. Missing fields keep their values.
@@ -182,22 +211,32 @@ class ReschedulePost(Write[Noted]):
     A stopped post resumes, unless its time is past.
 
     :param time_zone: is needed with ``at``, if the post is weekly.
+    :param weekdays: as in ``schedule``, and needs ``at``. Without it, a post with several days keeps them, and a
+        post with one day moves to the day of ``at``.
     """
 
     user: Annotated[str, USER]
     number: Annotated[int, _NUMBER]
     message: Annotated[str, Field("message", MESSAGE.check, "")] = ""
     at: Annotated[float | None, Field("quando at", _time, None, number=True)] = None
-    is_weekly: Annotated[bool | None, Field("semanal weekly", is_true, None)] = None
+    is_weekly: Annotated[bool | None, _WEEKLY] = None
     time_zone: Annotated[str, _ZONE] = ""
     files: Annotated[
         tuple[Attachment, ...] | None, Field("arquivos files", FILES.check, None, pack=FILES.pack)
     ] = None
+    weekdays: Annotated[tuple[int, ...], _WEEKDAYS] = ()
+
+    def first_level(self) -> int:
+        return 27 if self.weekdays else self.operation.first_level
 
     def draft(self) -> Draft:
-        wall_time = wall_time_of(self.at, self.time_zone) if self.at and self.time_zone else ""
+        due, wall_time, sets_days = self.at, "", bool(self.weekdays)
+        if self.at and self.time_zone:
+            due = first_time(self.at, self.time_zone, self.weekdays)
+            wall_time = wall_time_of(self.at, self.time_zone, self.weekdays)
         files = None if self.files is None else tuple(file.entry() for file in self.files)
-        change = scheduling.WaitingPostChange(self.number, self.at, self.is_weekly, wall_time, files)
+        is_weekly = True if sets_days else self.is_weekly
+        change = scheduling.WaitingPostChange(self.number, due, is_weekly, wall_time, files, sets_days)
         return scheduling.RESCHEDULE.draft("", change, self.message)
 
 

@@ -15,12 +15,15 @@ from bulletin.core.wire.fields import (
     Field,
     Integer,
     Real,
+    list_of,
     object_list_field,
     object_of,
     string,
     to_fields,
 )
 from bulletin.core.wire.publications import Published, read_flat_or_placeholder, to_flat_fields
+
+WEEKDAY_LIST: Final = list_of(Integer(1, 7), 7)
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 _NUMBER: Final = Field("number", _COUNT)
@@ -61,6 +64,7 @@ class ScheduledPost:
 
     :param at: its next time, in seconds since the epoch.
     :param time_zone: the zone whose wall clock a weekly post follows.
+    :param weekdays: a weekly post's days in that zone, from 1 for Monday to 7 for Sunday.
     :param about: the saved post that it reminds of.
     :param is_stopped: whether it waits for its author to edit, send or cancel it.
     :param problem: the name of the error or the reason for which it stopped, or skipped its last week.
@@ -84,6 +88,7 @@ class ScheduledPost:
     explanation: Annotated[str, Field("explanation", string, "")] = ""
     keeps_waiting: Annotated[bool, Field("keep_waiting", FLAG, default=False)] = False
     delay: Annotated[str, Field("delay", string, "")] = ""
+    weekdays: Annotated[tuple[int, ...], Field("weekdays", WEEKDAY_LIST, (), pack=list)] = ()
 
 
 @value

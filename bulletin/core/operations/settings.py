@@ -21,6 +21,7 @@ from bulletin.core.board.settings import (
     KEEP_POSTS,
     MUTED,
     PRIVATE,
+    QUIET_DAYS,
     QUIET_HOURS,
     RATE_LIMITED,
     READ_POSITION,
@@ -45,7 +46,7 @@ from bulletin.core.input_checks.imitations import (
     check_title,
 )
 from bulletin.core.limits import CHANNEL_MEMBERS_MAX
-from bulletin.core.notifications.quiet_hours import normalize_quiet_hours
+from bulletin.core.notifications.quiet_hours import normalize_quiet_days, normalize_quiet_hours
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import (
     Noted,
@@ -110,6 +111,8 @@ def _read_value(what: str, fields: Fields) -> Any:
         raw = " ".join(raw.split()) or None
     elif what == QUIET_HOURS:
         raw = normalize_quiet_hours(raw, field)
+    elif what == QUIET_DAYS:
+        raw = normalize_quiet_days(raw, field)
     return None if raw is None else RULES[what].values.check(raw, field)
 
 

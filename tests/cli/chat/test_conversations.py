@@ -41,6 +41,11 @@ class ConversationTests(UnreadTestCase):
         self.pass_time(1)
         self.assertEqual((self.texts(), self.session.prompt), (["depois"], "ana> "))
 
+    def test_bell_is_silent_on_a_quiet_day(self):
+        for days, rings in (("1234567 UTC", False), ("off", True)):
+            self.type(f"/quiet days {days}", seconds=1)
+            self.assertEqual(self.post(self.bia, "@ana oi"), rings)
+
     def test_group_post_whose_announcement_was_lost_arrives_later(self):
         self.board.do("publish", **self.bia, channel=self.open_group(), message="oi")
         self.pass_time(LOAD_SETTINGS_INTERVAL_SECONDS + 1)

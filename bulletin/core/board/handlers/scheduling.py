@@ -194,6 +194,7 @@ class WaitingPostChange(Payload):
     """The payload of a command that edits a scheduled post. None, like an empty text, keeps a value.
 
     :param wall_time: `WaitingPost.weekly` for the time ``due``, or empty if the request has no time zone.
+    :param sets_days: whether the request has named the days of ``wall_time``. If not, several stored days stay.
     """
 
     number: int
@@ -201,6 +202,7 @@ class WaitingPostChange(Payload):
     is_weekly: bool | None = None
     wall_time: str = ""
     files: tuple[list[Any], ...] | list[list[Any]] | None = None
+    sets_days: bool = False
 
 
 def _resumed(post: WaitingPost, actor: Actor, due: float) -> WaitingPost:
@@ -225,6 +227,9 @@ def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingP
     weekly = old.weekly if change.due is None else change.wall_time
     if is_weekly and not weekly:
         raise Refusal(Code.INVALID_FIELD, "quando" if change.due is None else "fuso_horario", Reason.MISSING)
+    old_days = old.weekly.partition(" ")[0]
+    if "," in old_days and not change.sets_days:  # This needs no gate: level 26 stores only one day.
+        weekly = f"{old_days} {weekly.partition(' ')[2]}"
     new = old._replace(
         text=_edited_text(old, actor, command.message),
         due=old.due if change.due is None else change.due,

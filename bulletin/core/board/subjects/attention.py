@@ -3,7 +3,7 @@
 from typing import Final
 
 from bulletin.core.board.setting_values import PushTarget, ThreadMark
-from bulletin.core.board.settings import BLOCKED, FOLLOWING, NOTIFY, PUSH, QUIET_HOURS
+from bulletin.core.board.settings import BLOCKED, FOLLOWING, NOTIFY, PUSH, QUIET_DAYS, QUIET_HOURS
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.subjects.multimap import Multimap
 
@@ -18,15 +18,16 @@ class AttentionIndex:
         """By thread, the ``seq`` after which each user follows it."""
         self.users_with_level: Final[Multimap[str, str]] = Multimap()
         """Those who have chosen a notification level, by channel."""
-        self.users_with_quiet_hours: Final[Multimap[str, str]] = Multimap()
-        """By the stored interval."""
+        self.users_by_quiet_period: Final[Multimap[str, str]] = Multimap()
+        """By their stored quiet hours, and by their stored quiet days."""
         self.subscribed_logins: Final[Multimap[str, tuple[str, str]]] = Multimap()
         """By push endpoint, the user and the token's id."""
         store.watch(PUSH, self._index_subscription)
         store.watch(BLOCKED, self.blockers.index_by_key)
         store.watch(FOLLOWING, self._index_follower)
         store.watch(NOTIFY, self.users_with_level.index_by_key)
-        store.watch(QUIET_HOURS, self.users_with_quiet_hours.index_by_value)
+        store.watch(QUIET_HOURS, self.users_by_quiet_period.index_by_value)
+        store.watch(QUIET_DAYS, self.users_by_quiet_period.index_by_value)
 
     def _index_subscription(
         self, user: str, token: str, old: PushTarget | None, new: PushTarget | None

@@ -137,8 +137,8 @@ class Deliveries:
     def _delivery(self, user: str, key: str, post: WaitingPost) -> Draft:
         now = self._requests.now()
         time, allowed = self._time.read(now), self._allowed_lateness(now)
-        # A day's margin keeps a change of the zone's rules from repeating this week's post.
-        next_due = next_time(post.weekly, max(time - allowed, post.due + DAY)) if post.weekly else 0.0
+        # The margin keeps a change of the zone's rules from repeating this post. A whole day would skip the next.
+        next_due = next_time(post.weekly, max(time - allowed, post.due + DAY / 2)) if post.weekly else 0.0
         is_late = post.stream != user and post.due < (dates.stable_time(self._time, now) or -inf) - allowed
         return DELIVER.draft(user, Delivery(int(key), post.version, next_due, is_late))
 

@@ -17,7 +17,7 @@ from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import SAVED, SCHEDULED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.notifications.weekly import next_time, zone_of
+from bulletin.core.notifications.weekly import next_time, weekdays_of, zone_of
 from bulletin.core.operations.files import Attachment
 from bulletin.core.operations.later import ListSaved, ShowLater
 from bulletin.core.operations.later_replies import Later, SavedItem, SavedPage, ScheduledPost
@@ -82,6 +82,7 @@ class LaterOperations:
             post.is_stopped,
             keeps_waiting=bool(post.keeps_waiting),
             delay=delay and translate(delay),
+            weekdays=weekdays_of(post.weekly),
         )
         if not post.problem:
             return described

@@ -3,7 +3,6 @@
 from itertools import starmap
 from unittest.mock import ANY
 
-from bulletin.core.board.settings import QUIET_HOURS
 from bulletin.core.wire.publications import ChangeNotice, Presence, read
 from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.board_size import on_three_servers
@@ -45,6 +44,5 @@ class PresenceTests(SetUpBoardTestCase):
         self.say(self.ana, "oi")
         self.cluster.run(6)  # until the beacons of that post have ended
         for setting, fields in PREFERENCES.items():
-            valid = {"value": "22:00-07:00 UTC"} if setting == QUIET_HOURS else {}
-            published = self.published_by("set", **self.bia, setting=setting, **fields | valid)
+            published = self.published_by("set", **self.bia, setting=setting, **fields)
             self.assertEqual(published, [ChangeNotice((), ANY, ANY)], setting)

@@ -19,7 +19,12 @@ class HeldUpgradeTests(SynchronousTestCase):
         board = self.board
         board.do("ana", "create_space", space="turma", members=["bia"])
         reply = {"channel": "sala", "message": "Amanhã", "reply": 1, "at": self.in_an_hour}
+        weekly = {"weekly": True, "at": self.in_an_hour, "time_zone": "UTC"}
+        number = board.do("ana", "schedule", channel="sala", message="Bom dia", **weekly)["number"]
         for operation, fields, new in (
+            ("schedule", reply | weekly, {"weekdays": [1, 2]}),
+            ("reschedule", {"number": number, **weekly}, {"weekdays": [1, 2]}),
+            ("set", {"setting": "sossego", "value": None}, {"setting": "dias_de_sossego", "value": "67 UTC"}),
             ("schedule", reply, {"keep_waiting": True}),
             ("save", {"channel": "sala", "seq": 1, "remove": True}, {"number": 1}),
             ("set_roles", {"space": "turma", "remove": ["bia"]}, {"keep_links": True}),

@@ -1,4 +1,4 @@
-"""Quiet hours and pauses: their boundaries, and that nothing is delivered at their end."""
+"""Quiet hours, quiet days and pauses: their boundaries, and that nothing is delivered at their end."""
 
 from datetime import UTC, datetime
 
@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attention import FOR_USER
 from bulletin.core.errors import Refusal
-from bulletin.core.notifications.quiet_hours import covers, normalize_quiet_hours
+from bulletin.core.notifications.quiet_hours import covers, normalize_quiet_days, normalize_quiet_hours
 from bulletin.core.notifications.recipients import quiet_users
 from bulletin.core.server.push.gateway import PushResponse
 from tests.core.server.push.push_case import PushCase
@@ -27,6 +27,25 @@ class IntervalTests(SynchronousTestCase):
             start = int(datetime.fromisoformat(f"{first}Z").timestamp()) // 60
             quiet = [offset for offset in range(-120, 720) if covers(hours, start + offset)]
             self.assertEqual(quiet, list(range(length)), (hours, first))
+
+    def test_days_begin_and_end_at_their_zones_midnight(self):
+        """Each row has the first quiet hour in UTC, and the number of quiet hours from then on."""
+        for days, first, length in (
+            ("67 Europe/Berlin", "2026-03-27T23:00", 47),  # summer time begins
+            ("67 Europe/Berlin", "2026-10-23T22:00", 49),  # and ends
+            ("67 Pacific/Kiritimati", "2026-06-05T10:00", 48),
+            ("17 Pacific/Pago_Pago", "2026-06-07T11:00", 48),
+            ("5 America/Port-au-Prince", "2026-06-05T04:00", 24),
+        ):
+            start = int(datetime.fromisoformat(f"{first}Z").timestamp()) // 60
+            quiet = [offset for offset in range(-120, 60 * 60) if covers(days, start + offset)]
+            self.assertEqual(quiet, list(range(60 * length)), (days, first))
+
+    def test_typed_days(self):
+        for typed in ("67 America/Sao_Paulo", " 7, 6,6  america/sao paulo\n", "6 7 America/Sao_Paulo"):
+            self.assertEqual(normalize_quiet_days(typed, "valor"), "67 America/Sao_Paulo")
+        for wrong in ("67", "UTC", "0 UTC", "68 UTC", "1-5 UTC", "67 Europe", "22:00-07:00 UTC", 67, True):
+            self.assertRaises(Refusal, normalize_quiet_days, wrong, "valor")
 
     def test_typed_forms(self):
         for typed in ("22-7 america/sao paulo", " 22h \u2013 7h00  America/Sao_Paulo\n"):
@@ -67,13 +86,26 @@ class DeliveryTests(PushCase):
         self.done("set", setting="sossego", value=f"{start:%H:%M}-{stop:%H:%M} UTC", **self.ana)
         self.check_silence_until(end)
 
+    def test_quiet_day_ends_without_a_burst(self):
+        now = self.cluster.now.wall
+        end = (now // 86_400 + 2) * 86_400
+        self.cluster.ahead += end - 75 - now
+        self.cluster.run(15)
+        day = datetime.fromtimestamp(end - 1, UTC).isoweekday()
+        self.done("set", setting="dias_de_sossego", value=f"{day} UTC", **self.ana)
+        self.check_silence_until(end)
+
     def test_crowd_and_single_listener_agree_after_each_change(self):
         settings = self.cluster.leader.replica.board.settings
         for setting, value, quiet_at_midnight in (
             ("sossego", "22:00-07:00 UTC", {"ana"}),
             ("sossego", "13:00-14:00 UTC", set()),
             ("sossego", "23:00-01:00 UTC", {"ana"}),
+            ("dias_de_sossego", "67 UTC", {"ana"}),
             ("sossego", None, set()),
+            ("dias_de_sossego", "4 UTC", {"ana"}),  # The epoch began on a Thursday.
+            ("dias_de_sossego", "4 America/Sao_Paulo", set()),
+            ("dias_de_sossego", None, set()),
             ("pausa", 3600, {"ana"}),
         ):
             self.done("set", setting=setting, value=value, **self.ana)

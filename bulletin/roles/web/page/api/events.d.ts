@@ -194,6 +194,7 @@ type AccountSettings = {
   canal_favorito?: Record<string, true>;
   conversa_favorita?: Record<string, true>;
   sossego?: SettingValues['sossego'];
+  dias_de_sossego?: SettingValues['dias_de_sossego'];
   pausa?: SettingValues['pausa'] | null;
   correio?: SettingValues['correio'];
   resumos_pausados?: SettingValues['resumos_pausados'];

@@ -683,6 +683,7 @@ declare namespace Requests {
     & May<'semanal' | 'weekly', boolean>
     & May<'fuso_horario' | 'time_zone', string>
     & May<'arquivos' | 'files', Attachment[]>
+    & May<'dias_da_semana' | 'weekdays', number[]>
     & May<'id', string>;
   type ResetPassword =
     & May<'user', string>
@@ -746,6 +747,7 @@ declare namespace Requests {
     & May<'idioma' | 'language', string>
     & May<'anonima' | 'anonymous', boolean>
     & May<'em_espera' | 'keep_waiting', boolean>
+    & May<'dias_da_semana' | 'weekdays', number[]>
     & May<'id', string>;
   type Search =
     & May<'leitura', 'linearizavel' | 'local'>
@@ -1717,6 +1719,7 @@ declare namespace Replies {
     explanation?: string;
     keep_waiting?: boolean;
     delay?: string;
+    weekdays?: number[];
   }
   interface SeenBy {
     seen: number;
@@ -2058,6 +2061,7 @@ interface SettingValues {
   canal_favorito: boolean;
   conversa_favorita: boolean;
   sossego: string;
+  dias_de_sossego: string;
   pausa: number;
   seguindo: unknown;
   lido_fios: unknown;
@@ -2191,6 +2195,7 @@ type SettingName =
   | 'canal_favorito'
   | 'conversa_favorita'
   | 'sossego'
+  | 'dias_de_sossego'
   | 'pausa'
   | 'seguindo'
   | 'lido_fios'
@@ -2450,6 +2455,7 @@ type ErrorReason =
   | 'regra_sem_escolha'
   | 'dispensa_aprovacao'
   | 'proprio_nome'
+  | 'dias_de_sossego_invalidos'
   | 'sossego_invalido'
   | 'dono_do_robo'
   | 'nao_e_url'

@@ -37,6 +37,16 @@ export const collator = new Intl.Collator(wanted, { numeric: true });
 /** The present name of the device's time zone, such as "America/Sao_Paulo". */
 export const deviceZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
+/** @param {string} timeZone Returns the browser's name for it, or undefined if the browser is older than it. */
+export function knownZone(timeZone) {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
 /**
  * Returns a formatter that follows the device's time zone. An `Intl.DateTimeFormat` keeps the zone in which
  * it was created, and is too slow to create for each post. `Date` follows the zone, so this shifts the time

@@ -42,7 +42,7 @@ function clear({ drafts, place, cleared }, sent, blank) {
 export function askToSchedule(source) {
   const { board, board: { user }, drafts, place, root } = source;
   const [{ name }, { uploads }] = [parsePlace(place), drafts.fileServices];
-  const time = new TimeFields(usualTimes().tomorrow, { mayRepeat: !drafts.get(place).files.length });
+  const time = new TimeFields(usualTimes().tomorrow, { repeatsOn: drafts.get(place).files.length ? undefined : board });
   const send = async () => {
     const when = time.read();
     const draft = drafts.get(place);
@@ -53,14 +53,14 @@ export function askToSchedule(source) {
     // Level 26 refuses the choice. An asker has made none, since waiting is the default of their follow-ups.
     const mayAsk = board.supports('LATER_KEEPS_WAITING') || !(root && board.isOwn(root));
     const message = withLines(root && !draft.answered ? keepingTypedMention(text, root, user) : text, files);
-    await writeOnce('schedule', {
+    const { at } = await writeOnce('schedule', {
       user, [name[0] === '#' ? 'channel' : 'dst']: name.slice(1), message, reply, language, ...when,
       ...(files.length && { files }), anonymous: isAnonymous,
       ...(draft.outcome === 'waiting' && mayAsk && { keep_waiting: true }),
     });
     for (const key of keys) uploads.forget(key);
     clear(source, draft, BLANK);
-    toast(say('scheduledFor', { time: inWords(when.at) }));
+    toast(say('scheduledFor', { time: inWords(at) }));
   };
   question({ title: sayCommon('sendLater'), help: say('scheduleHelp', { place: board.shown(name) }),
     details: [time.node], button: say('schedule'), send });
@@ -77,13 +77,13 @@ export function askAboutRemindCommand(source, postAsText) {
   const draft = drafts.get(place);
   const typed = `${draft.title}\n${draft.text}`.trim();
   const text = textField(typed.replace(/^\S+\s*(me\s+)?(to\s+)?/i, ''));
-  const time = new TimeFields(undefined, { mayRepeat: true });
+  const time = new TimeFields(undefined, { repeatsOn: board });
   const send = async () => {
     const [message, when] = [text.input.value, time.read()];
     if (!message.trim()) throw refusal('noText');
-    await writeOnce('schedule', { user, dst: user, message, language, ...when });
+    const { at } = await writeOnce('schedule', { user, dst: user, message, language, ...when });
     clear(source, draft, { title: '', text: '' });
-    toast(say('remindsAt', { time: inWords(when.at) }));
+    toast(say('remindsAt', { time: inWords(at) }));
   };
   const asText = element('button',
     { type: 'button', id: 'post-as-text', className: 'plain', onclick: () => closeAnd(postAsText) },

@@ -8,7 +8,6 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { listedName, viewerLink, withLines } from '../../model/files.js';
-import { nextWeekly } from '../../model/local-time.js';
 import { targetOf } from '../../model/pending.js';
 import { writtenAt } from '../../model/posts.js';
 import { fileAddress } from '../../state/file-address.js';
@@ -21,7 +20,7 @@ import { SavedPosts } from './saved-posts.js';
 import { splitReminder } from './saving.js';
 import { findRecurred, sentBefore } from './sent.js';
 import { say } from './sentences.js';
-import { TimeFields, describeTime, inWords, refusal, textField } from './time-fields.js';
+import { TimeFields, describeTime, inWords, refusal, seriesOf, textField } from './time-fields.js';
 
 const QUOTED_LENGTH = 200;
 
@@ -73,7 +72,7 @@ function offerCorrection({ user }, entry, post, typed) {
   const text = textField(typed);
   const send = () =>
     writeOnce('edit', { user, ...targetOf(post), message: messageOf(entry, text.input.value, filesOf(entry)) });
-  question({ ...aboutSent(entry.weekly ? 'sentThisWeek' : 'sentBeforeEdit', post), details: [text.node],
+  question({ ...aboutSent(entry.weekly ? 'sentLastTime' : 'sentBeforeEdit', post), details: [text.node],
     button: say('correct'), send, focusesCancel: true });
 }
 
@@ -86,10 +85,10 @@ function offerDeletion({ user }, post, sentence, typed = '') {
 
 /** @type {(board: Store, entry: Entry, typed: string, when: ReturnType<TimeFields['read']>) => Promise<void>} */
 async function remindAgain({ user }, { about }, typed, when) {
-  await (about
+  const { at } = await (about
     ? writeOnce('remind', { user, ...targetOf(about), at: when.at, message: typed.trim() || undefined, language })
     : writeOnce('schedule', { user, dst: user, message: typed, language, ...when }));
-  toast(say('remindsAt', { time: inWords(when.at) }));
+  toast(say('remindsAt', { time: inWords(at) }));
 }
 
 /** @type {(board: Store, entry: Entry) => void} */
@@ -99,14 +98,13 @@ function edit(board, entry) {
   const original = text.input.value;
   const { ticks, kept } = fileChoice(entry);
   const needsNewTime = entry.stopped && at * 1000 <= Date.now(); // else it would stay stopped
-  const due = new Date(at * 1000);
-  const time = new TimeFields(needsNewTime && isWeekly ? nextWeekly(due) : due,
-    { mayRepeat: !about && !files.length, isWeekly });
+  const time = new TimeFields(new Date(at * 1000),
+    { repeatsOn: about || files.length ? undefined : board, series: seriesOf(entry), resumes: needsNewTime });
   const send = async () => {
     const typed = text.input.value;
     const [isReworded, dropsFiles] = [typed !== original, kept().length < files.length];
     const when = needsNewTime || time.isChanged ? time.read() : undefined;
-    // Only changes are sent. The rest may have been edited on another device, or belong to another time zone.
+    // Only changes are sent. The rest may have been edited on another device.
     const request = writeOnce('reschedule', {
       user: board.user, number, ...when, ...(dropsFiles && { files: kept() }),
       ...((isReworded || dropsFiles) && { message: messageOf(entry, typed, kept()) }),
@@ -180,7 +178,7 @@ function draw(view, entry, preview) {
   return [
     element('h3', {}, isReminder ? say('reminder') : reply && !dst ? say('inThread', { place }) : place),
     element('p', { className: stopped || obstacle ? 'muted' : 'due' },
-      stopped && weekly ? say('weeklyStopped') : describeTime(at, weekly)),
+      stopped && weekly ? say('weeklyStopped') : describeTime(at, seriesOf(entry))),
     element('p', { className: 'delay' }, obstacle && !stopped ? say(obstacle) : entry.delay ?? ''),
     element('p', { className: 'error' },
       explanation ? say(stopped ? 'stopped' : 'skipped', { problem: explanation }) : ''),

@@ -10,6 +10,10 @@ export const say = sentenceTable({
   monday: 'Monday morning',
   weekly: 'Every week',
   weeklyFrom: 'Every week, next on {time}',
+  onDaysFrom: 'Every week ({days}), next on {time}',
+  inZoneFrom: 'Every week ({days} in the time zone {zone}), next on {time} your time',
+  days: 'Days of the week',
+  noDays: 'No day is chosen. Choose at least one.',
   weeklyStopped: 'Every week, but stopped',
   noTime: 'Choose a date and a time.',
   pastTime: 'That time is past. Choose a later one.',
@@ -52,7 +56,7 @@ export const say = sentenceTable({
   keepFile: 'Keep the attachment {name}',
   sentTitle: 'Already sent',
   sentBeforeEdit: 'It went out on {time}, without your change. You can still correct its text.',
-  sentThisWeek: 'Your change applies from next week. This week’s post went out on {time}. '
+  sentLastTime: 'Your change applies from the next post. The last one went out on {time}. '
     + 'You can still correct its text.',
   sentBeforeCancel: 'It went out on {time}. You can still delete it, but people may have read it.',
   sentWithFile:

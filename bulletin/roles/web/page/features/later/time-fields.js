@@ -3,9 +3,14 @@
 
 import { Refused } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
-import { dateFormatter, deviceZone, language } from '../../basics/locale.js';
-import { fromField, toField, usualTimes } from '../../model/local-time.js';
+import { dateFormatter, deviceZone, knownZone, language } from '../../basics/locale.js';
+import {
+  fromField, nextWeekly, soonestWeekly, timeOf, toField, usualTimes, weekdayOf,
+} from '../../model/local-time.js';
+import { WeekdayToggles, isDeviceZone, nameDays, nameZone, zoneChoice } from '../../widgets/weekdays.js';
 import { say } from './sentences.js';
+
+/** @typedef {import('../../model/local-time.js').Series} Series */
 
 /** @param {number} seconds */
 export function inWords(seconds) {
@@ -15,57 +20,141 @@ export function inWords(seconds) {
     { weekday: 'short', day: 'numeric', month: 'short', year, hour: 'numeric', minute: '2-digit' }).format(time);
 }
 
-/** @type {(at: number, isWeekly?: boolean) => string} */
-export const describeTime = (at, isWeekly) => (isWeekly ? say('weeklyFrom', { time: inWords(at) }) : inWords(at));
+/** @param {string} zone Returns it, or the device's if the browser can't tell the time there. */
+const clockOf = (zone) => knownZone(zone) ?? deviceZone();
+
+/**
+ * Returns when an entry repeats, if it does. A board at level 26 may not name the day.
+ * @param {Pick<Replies.ScheduledPost, 'at' | 'weekdays' | 'time_zone'>} entry
+ * @returns {Series | undefined}
+ */
+export function seriesOf({ at, weekdays, time_zone: zone }) {
+  if (!zone) return undefined;
+  return { zone, weekdays: weekdays ?? [weekdayOf(toField(new Date(at * 1000), clockOf(zone)))] };
+}
+
+/** @type {(at: number, series?: Series) => string} */
+export function describeTime(at, series) {
+  const time = inWords(at);
+  if (!series) return time;
+  const { weekdays, zone } = series;
+  const days = nameDays(weekdays);
+  if (isDeviceZone(zone)) return weekdays.length > 1 ? say('onDaysFrom', { days, time }) : say('weeklyFrom', { time });
+  return say('inZoneFrom', { days, zone: nameZone(zone), time });
+}
 
 /** @param {Parameters<typeof say>[0]} problem Returns an error that the dialog shows. */
 export const refusal = (problem) => new Refused({ description: say(problem) });
 
+/** The date, the time and the days of a series are those of its own zone, wherever it is edited. */
 export class TimeFields {
   #input = element('input', { type: 'datetime-local', required: true });
   #weekly = element('input', { type: 'checkbox' });
   #understood = element('p', { className: 'muted', role: 'status' });
+  #toggles;
+  #zone;
+  #offersDays;
+  /** A single day follows the date, until the user chooses days. */
+  #dayFollowsDate;
+  /** The date of a series that has begun follows the days, so that an added day counts in this week too. */
+  #dateFollowsDays = false;
+  #initialState;
 
   /**
    * @param {Date | undefined} initial
-   * @param {{mayRepeat?: boolean, isWeekly?: boolean}} options
+   * @param {object} options
+   * @param {import('../../state/store.js').Store} [options.repeatsOn] The board, if the post may repeat.
+   * @param {Series} [options.series] How it repeats so far.
+   * @param {boolean} [options.resumes] Whether to propose the next time of a series whose time is past.
    */
-  constructor(initial, { mayRepeat = false, isWeekly = false } = {}) {
-    this.#input.value = this.#input.defaultValue = initial ? toField(initial) : '';
-    this.#weekly.checked = this.#weekly.defaultChecked = isWeekly;
+  constructor(initial, { repeatsOn, series, resumes = false } = {}) {
+    this.#toggles = new WeekdayToggles(say('days'), series?.weekdays ?? []);
+    this.#zone = zoneChoice(series?.zone ?? deviceZone());
+    this.#offersDays = Boolean(repeatsOn?.supports('LATER_WEEKDAYS'));
+    this.#dayFollowsDate = this.#toggles.days.length <= 1;
+    this.#weekly.checked = Boolean(series);
+    this.#input.value = initial ? toField(initial, this.#clock) : '';
+    if (series) {
+      const onClock = { ...series, zone: this.#clock };
+      if (resumes) this.#input.value = nextWeekly(this.#input.value, onClock);
+      this.#dateFollowsDays = this.#input.value === soonestWeekly(this.#input.value, onClock);
+    }
     const choices = /** @type {const} */ (['inAnHour', 'tomorrow', 'monday']).map((name) => {
       const onclick = () => {
-        this.#input.value = toField(usualTimes()[name]);
-        this.#describe();
+        this.#input.value = toField(usualTimes()[name], this.#clock);
+        this.#changed(this.#input);
       };
       return element('button', { type: 'button', className: 'plain', name, onclick }, say(name));
     });
-    this.node = element('div', { className: 'later-time', oninput: () => this.#describe() },
+    const oninput = (/** @type {Event} */ event) => this.#changed(/** @type {Node} */ (event.target));
+    this.node = element('div', { className: 'later-time', oninput },
       element('div', { className: 'later-links' }, ...choices),
       element('label', {}, say('time'), this.#input),
-      mayRepeat ? element('label', { className: 'tick' }, this.#weekly, say('weekly')) : '',
+      this.#zone.node,
+      repeatsOn ? element('label', { className: 'tick' }, this.#weekly, say('weekly')) : '',
+      this.#toggles.node,
       this.#understood);
-    this.#describe();
+    this.#update();
+    this.#initialState = this.#state;
   }
 
-  /** The field doesn't show the day of the week. */
-  #describe() {
+  get #clock() {
+    return clockOf(this.#zone.chosen());
+  }
+
+  get #state() {
+    return [this.#input.value, this.#weekly.checked, this.#zone.chosen(), ...this.#toggles.days].join();
+  }
+
+  /** @param {Node} field */
+  #changed(field) {
     this.#input.form?.querySelector('.error').replaceChildren(); // it was about the previous choice
-    const time = fromField(this.#input.value);
-    this.#understood.textContent =
-      time instanceof Date ? describeTime(Number(time) / 1000, this.#weekly.checked) : '';
+    if (field === this.#input) this.#dateFollowsDays = false;
+    if (this.#toggles.node.contains(field)) {
+      this.#dayFollowsDate = false;
+      const series = { weekdays: this.#toggles.days, zone: this.#clock };
+      if (this.#dateFollowsDays && series.weekdays.length) this.#input.value = soonestWeekly(this.#input.value, series);
+    }
+    this.#update();
+  }
+
+  /** The field shows neither the day of the week, nor that the series begins on a later day. */
+  #update() {
+    if (this.#dayFollowsDate) this.#toggles.days = [weekdayOf(this.#input.value)];
+    this.#toggles.node.hidden = !(this.#offersDays && this.#weekly.checked);
+    const choice = this.#choice();
+    this.#understood.textContent = typeof choice === 'string' ? '' : describeTime(choice.first, choice.series);
+  }
+
+  /**
+   * Returns the field's time, that of the first post, and the series; or what is wrong.
+   * @returns {{at: number, first: number, series?: Series} | Parameters<typeof say>[0]}
+   */
+  #choice() {
+    const [{ value }, zone, weekdays] = [this.#input, this.#clock, this.#toggles.days];
+    const time = fromField(value, zone);
+    if (typeof time === 'string') return time;
+    const at = Number(time) / 1000;
+    if (!this.#weekly.checked) return { at, first: at };
+    if (!weekdays.length) return 'noDays';
+    const first = Number(timeOf(nextWeekly(value, { weekdays, zone }), zone)) / 1000;
+    return { at, first, series: { weekdays, zone: this.#zone.chosen() } };
   }
 
   get isChanged() {
-    return this.#input.value !== this.#input.defaultValue || this.#weekly.checked !== this.#weekly.defaultChecked;
+    return this.#state !== this.#initialState;
   }
 
-  /** Returns the fields of a request, or throws a refusal. */
+  /**
+   * Returns the fields of a request, or throws a refusal. The board moves `at` to the first chosen day: it takes
+   * the series' time of day from `at`, and summer time may skip that time on the first day.
+   */
   read() {
-    const time = fromField(this.#input.value);
-    if (typeof time === 'string') throw refusal(time);
-    const weekly = this.#weekly.checked;
-    return { at: Number(time) / 1000, weekly, ...(weekly && { time_zone: deviceZone() }) };
+    const choice = this.#choice();
+    if (typeof choice === 'string') throw refusal(choice);
+    const { at, series } = choice;
+    if (!series) return { at, weekly: false };
+    return { at, weekly: true, time_zone: series.zone, ...(this.#offersDays && { weekdays: series.weekdays }) };
   }
 }
 

@@ -1,5 +1,5 @@
 // @ts-check
-// The dialogs that mute or block a person, list the blocked people, and set quiet hours.
+// The dialogs that mute or block a person, list the blocked people, and set quiet hours and days.
 
 import { read, write } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
@@ -7,12 +7,13 @@ import { deviceZone, wanted } from '../../basics/locale.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { reason } from '../../widgets/question.js';
+import { WeekdayToggles, nameDays, nameZone, zoneChoice } from '../../widgets/weekdays.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
 /** @typedef {(setting: SettingName, value: unknown, which?: string) => Promise<void>} Save */
 
-const PAUSE_SECONDS = 3600;
+const MORNING_HOUR = 9;
 
 const help = (/** @type {string} */ text) => element('p', { className: 'muted' }, text);
 
@@ -89,7 +90,7 @@ function scheduleForm(hours, save) {
     element('input', { type: 'time', id: `quiet-${index}`, required: true, value }));
   const zones = element('select', {},
     ...[...new Set([zone, ownZone, ...Intl.supportedValuesOf('timeZone')])]
-      .map((value) => element('option', { value }, value.replaceAll('_', ' '))));
+      .map((value) => element('option', { value }, nameZone(value))));
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     save('sossego', `${start.value}-${end.value} ${zones.value}`);
@@ -104,18 +105,65 @@ function scheduleForm(hours, save) {
       hours ? button('quiet-off', say('turnOff'), () => save('sossego', null)) : ''));
 }
 
+/** @type {(stored: string | undefined, usualZone: string, save: Save) => HTMLElement} */
+function daysForm(stored, usualZone, save) {
+  const [digits, zone] = stored ? stored.split(' ') : ['', usualZone];
+  const toggles = new WeekdayToggles(say('quietDays'), [...digits].map(Number));
+  const { chosen, node: zoneField } = zoneChoice(zone);
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    save('dias_de_sossego', toggles.days.length ? `${toggles.days.join('')} ${chosen()}` : null);
+  };
+  return element('form', { onsubmit },
+    element('h3', {}, stored ? say('daysOn', { days: nameDays(toggles.days) }) : say('daysOff')),
+    toggles.node,
+    zoneField,
+    element('div', {}, element('button', { id: 'quiet-days-save' }, say('saveDays'))));
+}
+
+const tomorrowMorning = (now = new Date()) =>
+  new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1, MORNING_HOUR);
+
+/** @type {(end: number | null | undefined, save: Save) => HTMLElement[]} */
+function pauseSection(end, save) {
+  const secondsLeft = (end ?? 0) - Date.now() / 1000;
+  const clock = /** @type {const} */ ({ hour: 'numeric', minute: '2-digit' });
+  const date = secondsLeft > 6 * 86_400 ? /** @type {const} */ ({ day: 'numeric', month: 'short' }) : {};
+  // The board's clock differs a little from the device's, and 9:00 must not become 8:59.
+  const time = new Date(Math.round((end ?? 0) / 60) * 60_000)
+    .toLocaleString(wanted, { weekday: 'short', ...date, ...clock });
+  /** @type {(id: string, text: string, seconds: () => number) => HTMLElement} */
+  const choice = (id, text, seconds) => element('button',
+    { type: 'button', id: `pause-${id}`, className: 'plain', onclick: () => save('pausa', seconds()) }, text);
+  return [
+    element('h3', {}, secondsLeft > 0 ? say('pausedUntil', { time }) : say('pause')),
+    element('div', { className: 'later-links', role: 'group', 'aria-label': say('pause') },
+      choice('half-hour', say('halfHour'), () => 1800),
+      choice('hour', say('hour'), () => 3600),
+      choice('two-hours', say('twoHours'), () => 7200),
+      choice('tomorrow', say('untilTomorrow', { time: tomorrowMorning().toLocaleTimeString(wanted, clock) }),
+        () => Math.ceil((Number(tomorrowMorning()) - Date.now()) / 1000)),
+      secondsLeft > 0 ? button('end-pause', say('resume'), () => save('pausa', null)) : ''),
+  ];
+}
+
 /** @param {Store} board */
 export function openQuietHours(board) {
-  openSettings(board, say('quietHours'), ({ sossego, pausa }, save) => {
-    const until = new Date((pausa ?? 0) * 1000);
-    const isPaused = until > new Date();
-    const time = until.toLocaleString(wanted, { weekday: 'short', hour: 'numeric', minute: '2-digit' });
-    const togglePause = () => save('pausa', isPaused ? null : PAUSE_SECONDS);
-    return [
-      help(say('quietHelp')),
-      element('h3', {}, isPaused ? say('pausedUntil', { time }) : say('now')),
-      button('toggle-pause', say(isPaused ? 'resume' : 'pause'), togglePause),
-      scheduleForm(sossego, save),
-    ];
-  });
+  /** @type {Record<string, {stored?: string, form: HTMLElement}>} */
+  const drawn = {};
+  /**
+   * Draws a form again only if its setting has changed, so that saving one keeps what was entered in the other.
+   * @type {(name: string, stored: string | undefined, draw: () => HTMLElement) => HTMLElement}
+   */
+  const kept = (name, stored, draw) => {
+    if (!drawn[name] || drawn[name].stored !== stored) drawn[name] = { stored, form: draw() };
+    return drawn[name].form;
+  };
+  openSettings(board, say('quietHours'), ({ sossego: hours, dias_de_sossego: days, pausa }, save) => [
+    help(say('quietHelp')),
+    ...pauseSection(pausa, save),
+    kept('hours', hours, () => scheduleForm(hours, save)),
+    ...(board.supports('QUIET_DAYS')
+      ? [kept('days', days, () => daysForm(days, hours?.split(' ')[1] ?? deviceZone(), save))] : []),
+  ]);
 }
