@@ -2,6 +2,7 @@
 // Prepares a file for upload: photos are scaled down and rotated upright, and camera metadata is removed.
 // For an anonymous post, pictures also lose all other text, and documents need the user's consent.
 
+import { decode, isCanvasReadable, whiteCanvas } from '../../basics/canvas.js';
 import { uploadScale } from '../../model/dimensions.js';
 import { durationInName } from '../../model/recordings.js';
 import { avifHasMetadata, formatOf, isPlainText, videoHasLocation, withoutMetadata } from './metadata.js';
@@ -87,19 +88,6 @@ async function cleanPicture(original, format, bitmap) {
 }
 
 /**
- * @param {Blob} file
- * @returns {Promise<ImageBitmap | null>} Null if this browser doesn't know the format, as most don't know HEIC.
- */
-async function decode(file) {
-  try {
-    return await createImageBitmap(file);
-  } catch (error) {
-    if (error instanceof DOMException || error instanceof RangeError) return null;
-    throw error;
-  }
-}
-
-/**
  * @param {ImageBitmap} bitmap
  * @param {string} name
  * @returns {Promise<Version | null>} Null if the browser can't encode it, for lack of memory for example.
@@ -113,30 +101,15 @@ async function asJpeg(bitmap, name) {
   return content && { content, about: { nome, tipo: 'image/jpeg', largura: canvas.width, altura: canvas.height } };
 }
 
-/** Against fingerprinting, some browsers add slight noise to a canvas, and others replace its pixels altogether. */
-function isCanvasReadable() {
-  const context = document.createElement('canvas').getContext('2d');
-  if (!context) return false;
-  context.fillStyle = 'rgb(100 100 100)';
-  context.fillRect(0, 0, 4, 4);
-  return context.getImageData(0, 0, 4, 4).data.every((value, index) => index % 4 === 3 || Math.abs(value - 100) < 16);
-}
-
 /**
  * @param {ImageBitmap} bitmap
  * @param {number} scale
  */
 function draw(bitmap, scale) {
-  const canvas = document.createElement('canvas');
-  canvas.width = Math.max(1, Math.floor(bitmap.width * scale + 1e-6));
-  canvas.height = Math.max(1, Math.floor(bitmap.height * scale + 1e-6));
-  const context = canvas.getContext('2d');
-  if (!context) throw new DOMException('The browser has no memory for a canvas of this size.');
-  context.fillStyle = 'white'; // JPEG would turn transparent pixels black
-  context.fillRect(0, 0, canvas.width, canvas.height);
-  context.imageSmoothingQuality = 'high';
-  context.drawImage(bitmap, 0, 0, canvas.width, canvas.height);
-  return canvas;
+  const [width, height] = [bitmap.width, bitmap.height].map((side) => Math.max(1, Math.floor(side * scale + 1e-6)));
+  const context = whiteCanvas(width, height);
+  context.drawImage(bitmap, 0, 0, width, height);
+  return context.canvas;
 }
 
 /**
