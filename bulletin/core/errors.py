@@ -18,8 +18,10 @@ from bulletin.core.limits import (
     HANDLE_PEOPLE_MAX,
     HANDLES_MAX,
     ITEMS_MAX,
+    KIB,
     MIB,
     NESTING_MAX,
+    PHOTO_BYTES_MAX,
     REQUEST_BYTES_MAX,
     SPACE_CHANNELS_MAX,
     SPACE_LINKS_MAX,
@@ -419,6 +421,10 @@ class Reason(Enum):
     NO_PROFILES = (
         "sem_perfis",
         N_("This board has no profiles. An administrator of an invite-only board can switch them on."),
+    )
+    PHOTO_TOO_LARGE = (
+        "foto_grande",
+        N_("A profile photo can have up to {photo_kib_max} KiB. Send a smaller one."),
     )
     AWAY_OUT_OF_RANGE = (
         "fim_ausencia",
@@ -978,6 +984,7 @@ _LIMITS: Final = {
     "links_max": SPACE_LINKS_MAX,
     "bots_max": BOTS_PER_OWNER_MAX,
     "away_days_max": AWAY_DAYS_MAX,
+    "photo_kib_max": PHOTO_BYTES_MAX // KIB,
     "handles_max": HANDLES_MAX,
     "handle_people_max": HANDLE_PEOPLE_MAX,
     "handle_characters_max": HANDLE_CHARACTERS_MAX,

@@ -56,6 +56,9 @@ PROFILE_LINE_BYTES_MAX: Final = 160
 AWAY_DAYS_MAX: Final = 366
 """The length of a profile's about line and of its note, and how far ahead an absence may end."""
 
+PHOTO_BYTES_MAX: Final = 48 * KIB
+"""The size of a profile photo. It fits into one piece of an upload."""
+
 PIECE_BYTES: Final = 96 * KIB
 """Size of one piece of an upload: small enough to replicate between two heartbeats on a slow network."""
 

@@ -25,6 +25,7 @@ WIRE_PORTUGUESE: Final = {
     'A password is required. Log in with your password.': 'Este nome tem senha, ou aqui é preciso ter uma. Entre com a senha.',
     'A poll cannot be edited. Delete it and create another one.': 'Uma enquete não pode ser editada. Apague-a e crie outra.',
     'A poll has 2 to 12 options, which must all differ. Correct the options.': 'Uma enquete tem de 2 a 12 opções, todas diferentes. Corrija as opções.',
+    'A profile photo can have up to {photo_kib_max} KiB. Send a smaller one.': 'Uma foto de perfil pode ter até {photo_kib_max} KiB. Envie uma menor.',
     "A proxy answered with its own 404 page. Check the names, or tell the board's operator.": 'Um proxy respondeu com sua própria página 404. Confira os nomes, ou avise quem opera o mural.',
     'A public channel needs no approval. Choose a space or a private channel.': 'Um canal público não precisa de aprovação. Escolha um espaço ou um canal privado.',
     'A reaction is a single emoji. Choose one.': 'Uma reação é um único emoji. Escolha um.',

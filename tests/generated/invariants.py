@@ -13,6 +13,7 @@ from bulletin.core.board.settings import (
     LEFTOVERS,
     POLL,
     PRIVATE,
+    PROFILE,
     PUSH,
     RATE_EXEMPT,
     REACTION,
@@ -137,8 +138,16 @@ def attachments_have_a_post_or_a_report(board, settings):
     for id_, _, file in stored_values(settings, FILE):
         if file.is_held and not settings.reports.open_and_kept(*file.post):
             yield f"the file {id_} is held without a report"
-        if file.stream and not file.is_held and not _exists(board, *file.post):
+        if file.stream and not (file.is_held or file.is_photo) and not _exists(board, *file.post):
             yield f"the file {id_} has outlasted its post"
+
+
+@invariant
+def photos_and_profiles_name_each_other(_board, settings):
+    files = {(file.owner, id_) for id_, _, file in stored_values(settings, FILE) if file.is_photo}
+    named = {(user, each.photo) for user, _, each in stored_values(settings, PROFILE) if each.photo}
+    for user, id_ in sorted(files ^ named):
+        yield f"the photo {id_} of {user} lacks its file or its profile"
 
 
 @invariant

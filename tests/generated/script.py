@@ -415,6 +415,10 @@ def profiles(board):
     board.do(
         "bia", "set_profile", about="Caloura", away_until=board.cluster.now.wall + 3600, away_note="Férias"
     )
+    for user in "ana", "ana", "bia":
+        [photo] = upload(board, user)
+        board.do(user, "set_profile", photo=photo["id"])
+    board.do("ana", "download", file=photo["id"])
     board.check()
     board.do("root", "set_profile", which="ana", remove=["about"])
     board.do("bia", "set_profile", remove=["away_until"])

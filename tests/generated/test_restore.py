@@ -16,6 +16,7 @@ from bulletin.core.board.setting_values import StoredProfile
 from bulletin.core.board.settings import (
     AUDIT_LOG,
     BLOCKED,
+    FILE,
     GUEST,
     IDENTITY_OWNER,
     JOIN_LINK,
@@ -37,10 +38,11 @@ from bulletin.core.repairs.merging import BACKUP_MERGED
 from bulletin.core.server.auth.passwords import SCRYPT
 from bulletin.i18n import UserError
 from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.storage.recovery.backup_blobs import describe_files
 from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard
 from tests.generated.merging import Backups
 from tests.generated.restoring import save_disk
-from tests.generated.script import ANSWER, POLL, QUESTION, founding, key
+from tests.generated.script import ANSWER, POLL, QUESTION, founding, key, upload
 from tests.support.id_tokens import PROVIDER
 
 
@@ -152,6 +154,34 @@ class ProfileTests(RestoreCase):
         settings = self.restore().settings
         self.assertEqual(settings.get(PROFILE, "ana"), StoredProfile("Polite"))
         self.assertIsNone(settings.get(PAUSE, "ana"))
+
+    def choose_photo(self, user):
+        [file] = upload(self.board, user)
+        self.do(user, "set_profile", photo=file["id"])
+        return file["id"]
+
+    def test_only_an_unchanged_photo_returns(self):
+        self.set("root", "politica", "aberto")
+        self.board.register("dora", "edu")
+        self.set("root", "politica", "convite")
+        photos = {user: self.choose_photo(user) for user in ("root", "ana", "bia", "caio", "dora", "edu")}
+        self.back_up()
+        self.choose_photo("ana")
+        self.do("bia", "set_profile", remove=["photo"])
+        self.set("root", "banido", which="caio")
+        self.board.erase("dora")
+        self.do("edu", "set_profile", about="New")
+        settings = self.restore().settings
+        returned = {user for user, id_ in photos.items() if settings.get(FILE, id_)}
+        named = {user for user in photos if (settings.get(PROFILE, user) or StoredProfile()).photo}
+        self.assertEqual((returned, named), ({"root", "edu"}, {"root", "edu"}))
+
+    def test_missing_photo_is_named_by_its_owner(self):
+        self.choose_photo("ana")
+        self.board.check()
+        self.assertIn(
+            "ana photo.jpg", describe_files(self.board.disk.database, [*self.board.disk.blobs.contents])
+        )
 
     def test_profiles_stay_off(self):
         self.set("root", "perfis", "desligados")

@@ -75,6 +75,8 @@ class CheckTests(SynchronousTestCase):
             check_attachments(risk(*[1] * 6, count=9), []),
             ("files_at_risk", "board", {"number": 9, "posts": "a b 2, a b 3, a b 4, a b 5"}),
         )
+        photo = {"examples_at_risk": [{"stream": "ana", "seq": 0, "copies": 0}], "files_at_risk": 1}
+        self.assert_finds(check_attachments(photo, []), ("files_lost", "board", {"posts": "ana photo.jpg"}))
 
     def test_bucket(self):
         self.assert_finds(check_attachments({"files_locations": {"a": "s3://x", "b": "s3://x"}}, []))

@@ -10,14 +10,21 @@ import attrs
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_connection import EvidenceError
-from bulletin.cli.export.directory import INDEX, PERSONAL_DATA, Conversation, ExportDirectory, portable_name
+from bulletin.cli.export.directory import (
+    INDEX,
+    PERSONAL_DATA,
+    PHOTO,
+    Conversation,
+    ExportDirectory,
+    portable_name,
+)
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
 from bulletin.cli.progress import Progress, with_progress
 from bulletin.core.board.content.attachments import piece_count
-from bulletin.core.board.model import File
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_
+from bulletin.core.limits import PHOTO_BYTES_MAX
 from bulletin.core.operations.english import english_export_entry
 from bulletin.core.operations.erasure import (
     AUTHORS_PER_SCAN_MAX,
@@ -153,7 +160,7 @@ async def _exported_posts(admin: Admin, name: str, progress: Progress) -> AsyncI
 
 
 async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: str) -> None:
-    """Write the user's values of all settings."""
+    """Write the user's values of all settings, and their profile photo."""
     by_setting: dict[str, list[dict[str, Any]]] = {}
     query = ListUserData(ReadLevel.LINEARIZABLE, name)
     while True:
@@ -167,6 +174,9 @@ async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: s
         file.write(
             json.dumps(dict(sorted(by_setting.items())), indent=1, ensure_ascii=False).encode() + b"\n"
         )
+    for profile in by_setting.get("profile", ()):
+        if profile["photo"]:
+            await _download(admin, profile["photo"], PHOTO_BYTES_MAX, directory, PurePosixPath(PHOTO))
 
 
 async def _write_conversation(
@@ -187,7 +197,7 @@ async def _write_conversation(
             paths = []
             for number, file in enumerate(post.files, 1):
                 paths.append(conversation.attachment_folder(post, number) / portable_name(file.name))
-                await _download(admin, file, directory, paths[-1])
+                await _download(admin, file.id, file.size, directory, paths[-1])
             html.write(page.post(post, paths).encode())
             jsonl.write(json_line(post, paths))
             conversation.posts += 1
@@ -198,10 +208,12 @@ async def _write_conversation(
     return post
 
 
-async def _download(admin: Admin, file: File, directory: ExportDirectory, path: PurePosixPath) -> None:
+async def _download(
+    admin: Admin, id_: str, size: int, directory: ExportDirectory, path: PurePosixPath
+) -> None:
     with directory.replace(path) as target:
         done = 0
-        while done < piece_count(file.size):
-            reply = await admin.board.ask(Download(ReadLevel.LINEARIZABLE, OPERATOR, file.id, done))
+        while done < piece_count(size):
+            reply = await admin.board.ask(Download(ReadLevel.LINEARIZABLE, OPERATOR, id_, done))
             target.writelines(map(b64decode, reply.pieces))
             done += len(reply.pieces)

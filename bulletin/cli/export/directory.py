@@ -34,9 +34,10 @@ from bulletin.system.windows import Windows, is_device_name
 INDEX: Final = "index.html"
 MANIFEST: Final = "export.json"
 PERSONAL_DATA: Final = "personal-data.json"
+PHOTO: Final = "profile-photo.jpg"
 CHANNELS: Final = "channels"
 PRIVATE: Final = "private"
-_CONTENTS: Final = (INDEX, PERSONAL_DATA, CHANNELS, PRIVATE)
+_CONTENTS: Final = (INDEX, PERSONAL_DATA, PHOTO, CHANNELS, PRIVATE)
 
 FILE_NAME_BYTES_MAX: Final = 140
 """Longer attachment names are truncated. Encrypted home directories allow only 143 bytes."""
@@ -148,7 +149,7 @@ class ExportDirectory:
 
     def clear(self) -> None:
         """Remove the conversations of earlier exports, including those that an interruption left unlisted."""
-        for name in (INDEX, PERSONAL_DATA):
+        for name in (INDEX, PERSONAL_DATA, PHOTO):
             (self.root / name).unlink(missing_ok=True)
         for path in [*self.root.glob(f"{CHANNELS}/*"), *self.root.glob(f"{PRIVATE}/*")]:
             if path.suffix == ".files":

@@ -32,6 +32,8 @@ class StoredProfile(NamedTuple):
     time_zone: str = ""
     away_until: float = 0.0
     away_note: str = ""
+    photo: str = ""
+    """The id of a file; see :mod:`bulletin.core.board.handlers.photos`."""
 
 
 def merge_profiles(backup: StoredProfile | None, later: StoredProfile | None) -> StoredProfile | None:
@@ -39,6 +41,8 @@ def merge_profiles(backup: StoredProfile | None, later: StoredProfile | None) ->
     if backup is None or later is None:
         return None
     merged = StoredProfile._make(old and new for old, new in zip(backup, later, strict=True))
+    if backup.photo != later.photo:  # The backup lacks the later photo's file.
+        merged = merged._replace(photo="")
     return merged if any(merged) else None
 
 
@@ -264,6 +268,9 @@ class WaitingPost(NamedTuple):
 HELD_PREFIX: Final = "\x02"
 """Precedes `StoredFile.stream` while only a report keeps the file."""
 
+PHOTO_PREFIX: Final = "\x03"
+"""Together with a user's name, this is the `StoredFile.stream` of their profile photo."""
+
 
 class StoredFile(NamedTuple):
     """The metadata of a file whose upload has started or finished.
@@ -293,9 +300,14 @@ class StoredFile(NamedTuple):
         return self.stream.startswith(HELD_PREFIX)
 
     @property
+    def is_photo(self) -> bool:
+        """Whether it is its owner's profile photo, which has no post."""
+        return self.stream.startswith(PHOTO_PREFIX)
+
+    @property
     def post(self) -> tuple[str, int]:
-        """The stream and the ``seq`` of its post, even if it is held."""
-        return self.stream.removeprefix(HELD_PREFIX), self.seq
+        """The stream and the ``seq`` of its post, even if it is held. For a photo, its owner and 0."""
+        return self.stream.removeprefix(HELD_PREFIX).removeprefix(PHOTO_PREFIX), self.seq
 
 
 # Moderation

@@ -57,6 +57,7 @@ class Profile(Person):
     time_zone: Annotated[str, Field("time_zone", string, "")] = ""
     away_until: Annotated[float, Field("away_until", Real(-1e18, 1e18), 0.0)] = 0.0
     away_note: Annotated[str, Field("away_note", string, "")] = ""
+    photo: Annotated[str, Field("photo", string, "")] = ""
 
     @classmethod
     def of(cls, person: Person, profile: StoredProfile) -> Self:

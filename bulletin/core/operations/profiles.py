@@ -12,6 +12,7 @@ from bulletin.core.input_checks.chosen_text import LAYOUT_CONTROLS
 from bulletin.core.limits import PROFILE_LINE_BYTES_MAX
 from bulletin.core.notifications.quiet_hours import find_zone
 from bulletin.core.operations import budgets
+from bulletin.core.operations.files import hex_id
 from bulletin.core.operations.replies import Noted
 from bulletin.core.operations.request_fields import OPTIONAL_USER, WHICH
 from bulletin.core.operations.table import Write, operation
@@ -52,6 +53,7 @@ class SetProfile(Write[Noted]):
     :param about: one line of up to 160 bytes, like ``away_note``.
     :param time_zone: an IANA name, with which others see the user's local time.
     :param away_until: when an absence ends, in seconds since the epoch. Notifications pause until then.
+    :param photo: the id of the user's own upload, a square JPEG of up to 48 KiB. The previous photo is deleted.
     :param removed: the names of the fields to clear. The note ends with the absence.
     """
 
@@ -61,9 +63,12 @@ class SetProfile(Write[Noted]):
     time_zone: Annotated[str, Field("time_zone", _time_zone, "")] = ""
     away_until: Annotated[float, Field("away_until", Real(1, 1e18), 0.0, number=True)] = 0.0
     away_note: Annotated[str, _line("away_note", Subject.AWAY_NOTE)] = ""
+    photo: Annotated[str, Field("photo", hex_id, "")] = ""
     removed: Annotated[tuple[str, ...], Field("remover remove", list_of(_field_name), ())] = ()
 
     def draft(self) -> Draft:
         removed = sorted(set(self.removed))
-        change = ProfileChange(removed, self.about, self.time_zone, self.away_until, self.away_note)
+        change = ProfileChange(
+            removed, self.about, self.time_zone, self.away_until, self.away_note, self.photo
+        )
         return SET_PROFILE.draft(self.which, change)

@@ -21,6 +21,7 @@ from bulletin.core.board.handlers.bulk_deletion import delete_posts
 from bulletin.core.board.handlers.channel_deletion import close_channel, delete_channel_at_once
 from bulletin.core.board.handlers.erasure import erase_at_once
 from bulletin.core.board.handlers.level_changes import raise_level
+from bulletin.core.board.handlers.photos import drop_former_photos
 from bulletin.core.board.handlers.posts import clean_up_deleted_post, purge_posts
 from bulletin.core.board.handlers.roles import webhooks_lost_by
 from bulletin.core.board.handlers.uploads import release_held_files
@@ -47,6 +48,7 @@ from bulletin.core.board.settings import (
     POLL_CLOSED,
     POLL_LOCKED,
     PRIVATE,
+    PROFILE,
     REPORT,
     ROLE,
     RULES,
@@ -117,7 +119,10 @@ class _Merger:
         self._remove_people(erased)
         self._end_memberships_of_new_guests()
         self._fill_trash()
+        with_profile = sorted(settings.by_subject(PROFILE))
         self._merge_settings()
+        for user in with_profile:
+            drop_former_photos(board, user)
         self._lock_changed_passwords(erased, random_verifier)
         self._revoke_dependent_access()
         self._close_reports()

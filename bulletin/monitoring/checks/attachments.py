@@ -59,4 +59,5 @@ def check_bucket(server: str, failure: Mapping[str, str] | None) -> Iterator[Fin
 
 
 def _posts(files: list[dict[str, Any]]) -> str:
-    return ", ".join(dict.fromkeys(f"{file['stream']} {file['seq']}" for file in files))
+    """Name the files' posts. A profile photo has none, and gets its owner's and its own name."""
+    return ", ".join(dict.fromkeys(f"{file['stream']} {file['seq'] or 'photo.jpg'}" for file in files))

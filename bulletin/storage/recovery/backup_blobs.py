@@ -94,7 +94,7 @@ def copy_blobs(
 
 
 def describe_files(tables: apsw.Connection, hashes: Sequence[bytes]) -> tuple[str, ...]:
-    """Name the files that have any of these blobs, as in ``general #3 plan.pdf``. One without a post has only its id."""
+    """Name the files that have any of these blobs, as in ``general #3 plan.pdf``. An unused upload has only its id."""
     numbers = {number for users in blob_users(tables, hashes).values() for number in users}
     return tuple(_describe_file(tables, number) for number in sorted(numbers))
 
@@ -103,7 +103,9 @@ def _describe_file(tables: apsw.Connection, number: int) -> str:
     stream: Any = tables.execute("SELECT body FROM streams WHERE number = ?", (number,)).get
     id_ = file_id_of(decode_stream(number, stream, None).name)
     file = read_setting(tables, FILE, id_)
-    return f"{file.post[0]} #{file.seq} {file.name}" if file is not None and file.stream else id_
+    if file is None or not file.stream:
+        return id_
+    return f"{file.owner} {file.name}" if file.is_photo else f"{file.post[0]} #{file.seq} {file.name}"
 
 
 class BlobAppender:

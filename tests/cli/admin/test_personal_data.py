@@ -347,6 +347,19 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         contents = b"zzz privada", b"my notes", b"zzz grupo", self.group.encode(), BYTES
         self.assertEqual([each in written for each in contents], [True, True, False, False, False])
 
+    def test_export_has_her_photo_until_she_removes_it(self):
+        self.change(self.ana, "politica", "convite")
+        self.change(self.ana, "perfis", "ligados")
+        self.change(self.ana, "silenciado", None, which=NAME)
+        file = "e" * 32
+        self.upload(file, b"a face", **self.she)
+        self.done("set_profile", **self.she, about="zzz", photo=file)
+        self.change(self.ana, "perfis", "desligados")
+        photo = self.folder / NAME / "profile-photo.jpg"
+        self.assertEqual((self.exported_data()["profile"][0]["photo"], photo.read_bytes()), (file, b"a face"))
+        self.done("set_profile", **self.she, remove=["photo"])
+        self.assertEqual((self.exported_data()["profile"][0]["photo"], photo.exists()), ("", False))
+
     def exported_data(self, name=NAME):
         self.assertEqual(self.run_command("users", name, "export", self.folder / name), 0, self.err)
         return json.loads((self.folder / name / "personal-data.json").read_bytes())

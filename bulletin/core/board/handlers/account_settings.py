@@ -19,6 +19,7 @@ from bulletin.core.board.change_rules import (
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.channel_deletion import delete_abandoned, delete_channel_at_once
+from bulletin.core.board.handlers.photos import drop_former_photos
 from bulletin.core.board.handlers.roles import (
     demote_former_administrators_bots,
     revoke_webhooks,
@@ -117,6 +118,7 @@ def _revoke_access(board: BoardState, actor: Actor, event: Ends, user: str) -> N
     settings = board.settings
     groups = settings.groups.groups_of(user)
     remove_with(settings, event, user)
+    drop_former_photos(board, user)
     delete_abandoned(board, actor, groups)
     drop_links(settings, lambda link: user in (link.user, link.creator))
     revoke_unauthorized_links(settings, user)

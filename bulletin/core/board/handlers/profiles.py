@@ -10,6 +10,7 @@ from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.photos import attach_photo, check_photo, drop_former_photos
 from bulletin.core.board.setting_values import StoredProfile
 from bulletin.core.board.settings import PAUSE, PROFILE
 from bulletin.core.board.state import BoardState
@@ -30,6 +31,7 @@ class ProfileChange(Payload):
     time_zone: str = ""
     away_until: float = 0.0
     away_note: str = ""
+    photo: str = ""
 
     def written(self) -> dict[str, Any]:
         return {field: new for field in StoredProfile._fields if (new := getattr(self, field))}
@@ -66,6 +68,8 @@ def _check_change(board: BoardState, actor: Actor, command: Command, change: Pro
         raise Refusal(Code.INVALID_FIELD, "away_until", Reason.AWAY_OUT_OF_RANGE)
     if change.away_note and not change.applied_to(current_profile(settings, user, actor.time)).away_until:
         raise Refusal(Code.INVALID_FIELD, "away_until", Reason.MISSING)
+    if change.photo:
+        check_photo(board, user, change.photo)
     if settings.get(PROFILE, user) is None:
         item_usage(settings).check("user")
 
@@ -84,6 +88,9 @@ def _set_profile(board: BoardState, actor: Actor, command: Command, change: Prof
     stored = None if after == EMPTY_PROFILE else after
     if stored != settings.get(PROFILE, user):
         settings.set(PROFILE, user, "", stored)
+    if change.photo:
+        attach_photo(board, user, change.photo)
+    drop_former_photos(board, user)
     if _is_own(actor, command):
         _move_pause(settings, user, before.away_until, after.away_until)
     elif after != before:

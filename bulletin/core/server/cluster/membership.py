@@ -280,7 +280,7 @@ class MembershipManager:
     def _files_at_risk(self) -> list[FileAtRisk]:
         copies = self.census.at_risk(self._log.membership)
         files = [
-            FileAtRisk(stored.stream, stored.seq, copies[head.number])
+            FileAtRisk(*stored.post, copies[head.number])
             for head in (self._board.heads(StreamKind.FILE) if copies else ())
             if head.number in copies
             and (stored := self._board.settings.get(FILE, file_id_of(head.name))) is not None

@@ -96,7 +96,7 @@ class ServerRow:
 class FileAtRisk:
     """An attachment that has fewer complete copies than a quorum.
 
-    :param stream: the channel or inbox of its post.
+    :param stream: the channel or inbox of its post, or the owner of a profile photo, whose ``seq`` is 0.
     """
 
     stream: Annotated[str, Field("canal", Text(NAME_BYTES_MAX))]

@@ -23,6 +23,7 @@ from bulletin.core.board.access.permissions import (
     may_pin,
     may_read,
 )
+from bulletin.core.board.access.profiles import shown_profile
 from bulletin.core.board.access.quotas import teacher_quota
 from bulletin.core.board.access.reviewers import Reviewers, kept_reports_for, reports_for
 from bulletin.core.board.capacity import group_usage
@@ -208,18 +209,29 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
 
 @resolves(Download, Askers.MEMBERS_AND_GUESTS)
 def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
-    """Return the query for a file's pieces, if the user may read its post or has scheduled it."""
+    """Return the query for a file's pieces, if the user may read its post or profile, or has scheduled it."""
     stored = board.settings.get(FILE, download.file)
     if stored is None or not (
         stored.stream or board.settings.waiting.attachment(request.user, download.file)
     ):
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
-    if stored.stream:
+    if stored.is_photo:
+        _check_photo_readable(board, request, stored.owner, download.file)
+    elif stored.stream:
         _check_attachment_readable(board, request, stored)
     if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
         return FileRead(stored.name, stored.type, stored.size, (), more=False)
     stream = file_stream_name(download.file)
     return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
+
+
+def _check_photo_readable(board: StateMachine, request: Request, owner: str, id_: str) -> None:
+    """Refuse everybody but the photo's owner, the operator, and those who see it in the profile."""
+    if request.user == owner or request.auth_method is AuthMethod.ADMINISTRATOR:
+        return
+    is_shown = shown_profile(board.settings, owner, request.time).photo == id_
+    if not (is_shown and request.user and owner in Sight(board.settings, request.user)):
+        raise Refusal(Code.NO_SUCH_FILE, "arquivo")
 
 
 def _check_attachment_readable(board: StateMachine, request: Request, stored: StoredFile) -> None:

@@ -241,6 +241,20 @@ class VoteTests(BlobTestCase):
         self.assertEqual(self.question(ListServers()).examples, (FileAtRisk("geral", seq, 0),))
         self.refused("tempo_esgotado", "download", file=PHOTO)
 
+    def test_lost_profile_photo_is_reported_with_its_owner(self):
+        ana = {"user": "ana", "token": self.token("ana")}
+        for setting, value in ("politica", "convite"), ("perfis", "ligados"):
+            self.administer("set", setting=setting, value=value)
+        self.send(PHOTO, b"a face", **ana)
+        self.done("set_profile", **ana, photo=PHOTO)
+        self.cluster.run(1)
+        for server in self.cluster.servers:
+            server.kill()
+            blobs_of(server).clear()
+            self.cluster.start(server)
+        self.cluster.run(10)
+        self.assertEqual(self.question(ListServers()).examples, (FileAtRisk("ana", 0, 0),))
+
 
 class SharedStoreTests(SynchronousTestCase):
     def test_scan_leaves_unknown_blobs_alone_while_another_copy_of_the_board_may_have_stored_them(self):

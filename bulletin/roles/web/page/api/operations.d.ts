@@ -802,6 +802,7 @@ declare namespace Requests {
     & May<'time_zone', string>
     & May<'away_until', number>
     & May<'away_note', string>
+    & May<'photo', string>
     & May<'remover' | 'remove', string[]>
     & May<'id', string>;
   type SetRoles =
@@ -1504,6 +1505,7 @@ declare namespace Replies {
     time_zone?: string;
     away_until?: number;
     away_note?: string;
+    photo?: string;
   }
   interface ProviderChecked {
     pending: boolean;
@@ -2353,6 +2355,7 @@ type ErrorReason =
   | 'coletivas_demais'
   | 'coletiva_grande'
   | 'sem_perfis'
+  | 'foto_grande'
   | 'fim_ausencia'
   | 'usuarios_demais'
   | 'canais_demais'

@@ -27,6 +27,7 @@ export const fullProfile = (person) => ({
   time_zone: person.time_zone ?? '',
   away_until: person.away_until ?? 0,
   away_note: person.away_note ?? '',
+  photo: person.photo ?? '',
 });
 
 export class Directory {
