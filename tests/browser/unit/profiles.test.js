@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
+import { Absences } from '../../../bulletin/roles/web/page/features/composer/absences.js';
 import { suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
 import { hideDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
-import { absencesIn, lastDay, localTime, profileTexts } from '../../../bulletin/roles/web/page/model/names/profile-texts.js';
+import { lastDay, localTime, profileTexts } from '../../../bulletin/roles/web/page/model/names/profile-texts.js';
 import { hasProfiles } from '../../../bulletin/roles/web/page/model/names/profiles.js';
 import { findTeachersIn } from '../../../bulletin/roles/web/page/model/names/teachers.js';
 import { Directory } from '../../../bulletin/roles/web/page/state/directory.js';
@@ -15,13 +16,16 @@ const AWAY = { away_until: seconds('2027-01-16T00:00Z'), away_note: 'Ask Ana' };
 const plain = (text) => text.replace(/[\u2068\u2069]/g, '');
 
 function boardWith(context, ...people) {
-  context.mock.timers.enable({ apis: ['Date'], now: NOW });
+  context.mock.timers.enable({ apis: ['Date', 'setTimeout'], now: NOW });
   const directory = new Directory(() => {});
   directory.reset([{ name: 'ana' }, ...people], true);
   findTeachersIn({ settings: {}, profiles: directory.profiles });
   hideDisplayNames([]);
   return directory;
 }
+
+const hintFor = (directory, text, user = 'ana') =>
+  new Absences({ user, directory, people: directory.people }).sentencesFor(text).map(plain);
 
 test('everybody is told the last day that the absent person chose, in whichever zone that person is', () => {
   for (const offset of ['-10:00', '-08:00', 'Z', '+05:30', '+13:00']) {
@@ -51,9 +55,9 @@ test('an absence and its note end by the clock, and a blocked person shows nothi
 });
 
 test('the hint names those whom the text really mentions, except its writer', (context) => {
-  const { people } = boardWith(context,
+  const directory = boardWith(context,
     { name: 'oh', display_name: 'Omar Haddad', ...AWAY }, { name: 'os', display_name: 'Omar Silva' });
-  const hint = (text, writer = 'ana') => absencesIn(text, writer, people).map(plain);
+  const hint = (text, writer) => hintFor(directory, text, writer);
   for (const text of ['@oh?', 'see @omar haddad, @oh']) assert.deepEqual(hint(text), ['Omar Haddad is away until Friday.']);
   for (const text of ['@Omar Silva', '`@oh`', '> @oh', 'a@oh.example', '@all']) assert.deepEqual(hint(text), [], text);
   assert.deepEqual(hint('@oh', 'oh'), []);
@@ -61,9 +65,27 @@ test('the hint names those whom the text really mentions, except its writer', (c
 
 test('the hint names three people, and counts the others', (context) => {
   const names = ['bia', 'caio', 'davi', 'eva', 'gil'];
-  const { people } = boardWith(context, ...names.map((name) => ({ name, ...AWAY })));
-  const lines = absencesIn(names.map((name) => `@${name}`).join(' '), 'ana', people).map(plain);
+  const directory = boardWith(context, ...names.map((name) => ({ name, ...AWAY })));
+  const lines = hintFor(directory, names.map((name) => `@${name}`).join(' '));
   assert.deepEqual(lines.slice(2), ['davi is away until Friday.', '2 more people are away.']);
+});
+
+test('a partial directory looks up pasted mentions once, without the rest of the draft', async (context) => {
+  const directory = boardWith(context);
+  directory.isComplete = false;
+  const { promise: filled, resolve } = Promise.withResolvers();
+  directory.filled = resolve;
+  const asked = [];
+  context.mock.method(globalThis, 'fetch', async (_, { body }) => {
+    asked.push(JSON.parse(body).mentioned_in);
+    return Response.json({ status: 'OK', people: [{ name: 'omar', ...AWAY }] });
+  });
+  const absences = new Absences({ user: 'ana', directory, people: directory.people });
+  for (const text of ['Secret\n@om', 'Secret\n@omar']) assert.deepEqual(absences.sentencesFor(text), []);
+  context.mock.timers.tick(1000);
+  await filled;
+  assert.deepEqual(absences.sentencesFor('Secret\n@omar').map(plain), ['omar is away until Friday.']);
+  assert.deepEqual(asked, ['@omar']);
 });
 
 test('suggestions tell namesakes apart', (context) => {

@@ -17,7 +17,7 @@ import { say as sayOfAccount } from './sentences.js';
 
 const say = sentenceTable({
   nameHelp: 'Everybody sees this name, also on your earlier posts. You still log in as {user}.',
-  profileHelp: 'Members see your profile, and so do the guests in your channels. You still log in as {user}.',
+  profileHelp: 'Members see your profile, and so do guests who see your name. You still log in as {user}.',
   displayName: 'Display name',
   nameTaken: 'This name looks too much like somebody else’s. Choose another one.',
   about: 'About you',

@@ -5,7 +5,7 @@ import { ignoreRefusal, insist, write } from '../../api/ask.js';
 import { CLOSE, element, icon } from '../../basics/dom.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { displayName } from '../../model/names/directory.js';
-import { isAway } from '../../model/names/profiles.js';
+import { hasProfiles } from '../../model/names/profiles.js';
 import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 import { say } from '../inbox/sentences.js';
 import { afterWrongSigns, meantBy, stemsOf, withFullName } from './near-mentions.js';
@@ -17,9 +17,8 @@ export class MentionHint {
   #checks = 0;
   #warning = element('div');
   #previewAgain = () => {};
-  #hasAskedForTexts = false;
-  /** @type {typeof import('../../model/names/profile-texts.js').absencesIn | undefined} */
-  #absencesIn;
+  /** @type {import('./absences.js').Absences | null | undefined} Null while its script loads. */
+  #absences;
 
   /**
    * @param {import('../../state/store.js').Store} board
@@ -48,18 +47,17 @@ export class MentionHint {
    * @param {boolean} isAllDenied
    */
   preview(text, isAllDenied) {
-    const { user, people } = this.board;
+    const { board } = this;
     this.#previewAgain = () => this.preview(text, isAllDenied);
-    const mayNameAbsent = text.includes('@') && [...people].some(isAway);
-    if (mayNameAbsent && !this.#hasAskedForTexts) {
-      this.#hasAskedForTexts = true;
-      import('../../model/names/profile-texts.js').then(({ absencesIn }) => {
-        this.#absencesIn = absencesIn;
+    if (this.#absences === undefined && text.includes('@') && hasProfiles(board)) {
+      this.#absences = null;
+      import('./absences.js').then(({ Absences }) => {
+        this.#absences = new Absences(board);
         this.#previewAgain();
       }, console.warn);
     }
-    const lines = (mayNameAbsent && this.#absencesIn?.(text, user, people)) || [];
-    if (isAllDenied && timesCalled(text, '', people, true)) lines.unshift(say('allWillBeDenied'));
+    const lines = this.#absences?.sentencesFor(text) ?? [];
+    if (isAllDenied && timesCalled(text, '', board.people, true)) lines.unshift(say('allWillBeDenied'));
     // A screen reader repeats whatever is drawn again.
     if (this.#warning.textContent !== lines.join('')) this.#warning.replaceChildren(...lines.map((line) => element('p', {}, line)));
     if (!lines.length) this.#warning.remove();

@@ -29,12 +29,18 @@ const CHANNEL_ROLES = /** @type {const} */ ({ dono: 'channelOwner', moderador: '
  */
 const fact = (term, ...description) => [element('dt', { className: 'muted' }, term), element('dd', {}, ...description)];
 
-/** @param {string} user */
-function profileFacts(user) {
+/**
+ * The person's own texts take the whole width, because a phone leaves little beside a term.
+ * @param {HTMLElement} facts
+ * @param {string} user
+ */
+function addProfile(facts, user) {
   const { about, time_zone: time, away_until: day, away_note: note } = profileTexts(user);
-  const absence = day && element('span', { className: 'away' }, sayOfProfile('until', { day }));
-  return /** @type {const} */ ([['about', about], ['time_zone', time], ['away_until', absence], ['away_note', note]])
-    .flatMap(([field, text]) => (text ? fact(sayOfProfile(field), element('bdi', {}, text)) : []));
+  if (about) facts.before(element('div', { className: 'own-text' }, element('bdi', {}, about)));
+  if (time) facts.append(...fact(sayOfProfile('time_zone'), time));
+  const until = element('span', { className: 'away' }, sayOfProfile('until', { day }));
+  if (day) facts.append(...fact(sayOfProfile('away_until'), until));
+  if (note) facts.append(element('dd', { className: 'own-text' }, element('bdi', {}, note)));
 }
 
 /**
@@ -83,7 +89,7 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
     if (person?.removed) return;
     note.textContent = !person ? say('webhook') : person.has_password ? '' : say('noPassword');
     if (!person) return;
-    facts.append(...profileFacts(user));
+    addProfile(facts, user);
     const write = () => {
       dialog.close();
       navigate(address(`@${user}`));

@@ -3,13 +3,9 @@
 
 import { language, wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { fold } from '../../basics/text.js';
-import { timesCalled } from '../formatting/markup.js';
-import { displayName, namesOf } from './directory.js';
 import { isAway, shownProfile } from './profiles.js';
 
 const HOUR_MS = 3_600_000;
-const NAMED_ABSENCES_MAX = 3;
 
 export const say = sentenceTable({
   about: 'a person|About',
@@ -19,8 +15,6 @@ export const say = sentenceTable({
   until: 'Until {day}',
   awayUntil: 'Away until {day}',
   localTime: '{time} local time',
-  isAway: '{name} is away until {day}.',
-  moreAway: ['{number} more person is away.', '{number} more people are away.'],
 });
 
 /**
@@ -55,22 +49,4 @@ export function profileTexts(user) {
     time_zone: zone ? localTime(zone) : '',
     about,
   };
-}
-
-/**
- * Returns a sentence for each of the first absent people whom a text mentions, and one for the others.
- * @param {string} text
- * @param {string} writer
- * @param {Set<string>} people
- */
-export function absencesIn(text, writer, people) {
-  const folded = fold(text);
-  // Parsing compiles all names, so a key press must not do it for everybody who is on holiday.
-  const absent = [...people].filter((user) => user !== writer && isAway(user)
-    && namesOf(user).some((name) => folded.includes(`@${fold(name).split(' ')[0]}`))
-    && timesCalled(text, user, people));
-  const number = absent.length - NAMED_ABSENCES_MAX;
-  const named = absent.slice(0, NAMED_ABSENCES_MAX)
-    .map((user) => say('isAway', { name: displayName(user), day: profileTexts(user).away_until }));
-  return number > 0 ? [...named, say('moreAway', { number })] : named;
 }

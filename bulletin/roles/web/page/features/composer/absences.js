@@ -1,0 +1,55 @@
+// @ts-check
+// Finds the absent people whom a draft mentions.
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { fold } from '../../basics/text.js';
+import { timesCalled } from '../../model/formatting/markup.js';
+import { displayName, namesOf } from '../../model/names/directory.js';
+import { profileTexts } from '../../model/names/profile-texts.js';
+import { isAway } from '../../model/names/profiles.js';
+import { findPeople, ignoreFailure } from '../../state/people-requests.js';
+
+const NAMED_MAX = 3;
+const TYPING_PAUSE_MS = 500;
+/** An at sign and the words that a name may take. The rest of a draft stays on the device. */
+const POSSIBLE_MENTION = /@[^\s@]+(?: [^\s@]+){0,4}/g;
+
+const say = sentenceTable({
+  isAway: '{name} is away until {day}.',
+  moreAway: ['{number} more person is away.', '{number} more people are away.'],
+});
+
+export class Absences {
+  #mentions = '';
+  #timer = 0;
+
+  /** @param {import('../../state/store.js').Store} board */
+  constructor(board) {
+    this.board = board;
+  }
+
+  /** @param {string} text Returns a sentence for each of the first absent people, and one for the others. */
+  sentencesFor(text) {
+    const { user: writer, people, directory } = this.board;
+    if (!directory.isComplete) this.#lookUp(text.match(POSSIBLE_MENTION)?.join(' ') ?? '');
+    if (!text.includes('@')) return [];
+    const folded = fold(text);
+    // Parsing compiles all names, so a key press must not do it for everybody who is on holiday.
+    const absent = [...people].filter((user) => user !== writer && isAway(user)
+      && namesOf(user).some((name) => folded.includes(`@${fold(name).split(' ')[0]}`))
+      && timesCalled(text, user, people));
+    const number = absent.length - NAMED_MAX;
+    const named = absent.slice(0, NAMED_MAX)
+      .map((user) => say('isAway', { name: displayName(user), day: profileTexts(user).away_until }));
+    return number > 0 ? [...named, say('moreAway', { number })] : named;
+  }
+
+  /** @param {string} mentions Those that were pasted, or are in an old draft, may be of people who aren't cached. */
+  #lookUp(mentions) {
+    if (mentions === this.#mentions) return;
+    this.#mentions = mentions;
+    clearTimeout(this.#timer);
+    const ask = () => findPeople(this.board, { mentioned_in: mentions }).catch(ignoreFailure);
+    if (mentions) this.#timer = setTimeout(ask, TYPING_PAUSE_MS);
+  }
+}
