@@ -315,7 +315,9 @@ class LaterTests(BrowserCase):
     def test_series_on_workdays_stays_in_its_zone_when_it_is_edited_across_the_date_line(self):
         def tap_days(days):
             for day in days:
-                ana.find(f"#question .weekdays [value='{day}']").click()
+                box = ana.find(f"#question .weekdays [value='{day}']")
+                ana.run("arguments[0].scrollIntoView({block: 'center'})", box)  # from under the buttons
+                box.click()
 
         def series():
             [entry] = self.scheduled()

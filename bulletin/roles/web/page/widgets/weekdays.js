@@ -13,7 +13,8 @@ const say = sentenceTable({
 const WEEK = [1, 2, 3, 4, 5, 6, 7];
 
 /** @type {(day: number, weekday: 'short' | 'long') => string} The year 2024 began on a Monday. */
-const nameOf = (day, weekday) => new Date(2024, 0, day, 12).toLocaleDateString(language, { weekday });
+const nameOf = (day, weekday) => new Date(2024, 0, day, 12).toLocaleDateString(language, { weekday })
+  .replace(/\.$/, ''); // a phone has no room for an abbreviation's full stop
 
 /** @param {number[]} days */
 export const nameDays = (days) => days.map((day) => nameOf(day, 'short')).join(', ');
