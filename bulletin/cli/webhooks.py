@@ -57,7 +57,8 @@ async def _create(client: CommandRunner, channel: str, name: str, *, confirmed: 
             )
         )
     # The webhook would lock out a user without a password.
-    if await board.people_named(name):
+    person = (await board.people_named(name)).get(name)
+    if person is not None and not person.has_password:
         await client.warn_and_confirm(
             N_(
                 "The user {name} already exists. If you continue, only this webhook can post under that name."
@@ -70,6 +71,9 @@ async def _create(client: CommandRunner, channel: str, name: str, *, confirmed: 
     except Refused as refused:
         if refused.refusal.code is not Code.NAME_IN_USE or refused.refusal.field != "nome":
             raise
+        if person is not None and person.is_removed:  # Freeing the name would not help.
+            template = N_("The name {name} belongs to somebody who was removed. Choose another --name.")
+            raise UserError(template, name=escape_controls(name)) from None
         raise UserError(
             N_(
                 "The name {name} already has a password. Choose another --name, or ask an administrator "

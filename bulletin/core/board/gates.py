@@ -195,3 +195,5 @@ class Gate:
     """A search understands exclusions and ``is:pinned``, which older servers would take for required words."""
     JOIN_LINKS_HANDED_OVER: Final = 16
     """With ``keep_links``, ``set_roles`` also passes on the join links of the others who leave the staff."""
+    IMPORTED_BOTS_REPLACED: Final = 16
+    """A webhook can take the name of an imported bot."""

@@ -57,6 +57,10 @@ class UserName(NameUse):
     kind = StreamKind.INBOX
 
 
+class WebhookName(UserName):
+    """The name of a new webhook. It may be that of an imported bot, in any case, or that bot's display name."""
+
+
 class ChannelName(NameUse):
     """The name of a channel or a space."""
 
@@ -75,6 +79,9 @@ def check_names(board: BoardState, names: Iterable[NameUse], *, careful: bool, a
             continue
         if use.field in ("qual", "nome") and board.settings.webhooks.has_name(use.name):
             continue  # A webhook is no user, but it can be muted, and other webhooks can share its name.
+        namesakes = board.names.called(use.name) if isinstance(use, WebhookName) else ()
+        if namesakes and all(map(board.settings.users.is_imported_bot, namesakes)):
+            continue
         if use.may_create:
             if refusal := _check_new_name(board, use.kind, use.name, use.field, careful=careful, asks=asks):
                 return refusal

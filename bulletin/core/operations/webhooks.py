@@ -12,7 +12,7 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.input_checks.imitations import ChannelName, NameUse, UserName, check_shown_name
+from bulletin.core.input_checks.imitations import ChannelName, NameUse, WebhookName, check_shown_name
 from bulletin.core.operations import budgets
 from bulletin.core.operations.replies import TOKEN_PREFIX, Noted, Posted, WebhookCreated, WebhookList
 from bulletin.core.operations.request_fields import (
@@ -70,7 +70,7 @@ class CreateWebhook(Write[WebhookCreated]):
         return WebhookCreated(token_id(self.key))
 
     def names(self) -> Sequence[NameUse]:
-        return [ChannelName(self.channel, "canal"), UserName(self.name, "nome", may_create=True)]
+        return [ChannelName(self.channel, "canal"), WebhookName(self.name, "nome", may_create=True)]
 
     def check_texts(self, board: BoardState) -> Refusal | None:
         return check_shown_name(board, self.user)

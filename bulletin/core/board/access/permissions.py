@@ -65,7 +65,9 @@ def check_permission(
     """
     if auth is AuthMethod.ADMINISTRATOR:
         return Code.USER_REMOVED if settings.users.is_erased(user) else None
-    if settings.users.is_banned(user):
+    if settings.users.is_banned(user) and not (
+        auth is AuthMethod.WEBHOOK and settings.users.is_imported_bot(user)
+    ):
         return Code.USER_REMOVED
     if auth is AuthMethod.INVALID_TOKEN or (
         auth is AuthMethod.UNAUTHENTICATED and (settings.users.has_password(user) or settings.policy != OPEN)

@@ -6,6 +6,7 @@ from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
+    is_free_name,
     may_manage_webhooks,
     role_of,
 )
@@ -91,7 +92,10 @@ def _create_webhook(settings: BoardSettings, actor: Actor, channel: str, change:
     code = check_permission(settings, PUBLISH, actor.user, actor.auth, channel, actor.time)
     if code is not None:
         raise Refusal(code, "user")
-    if settings.users.has_password(change.name) or settings.users.is_banned(change.name):
+    replaces_bot = actor.revision >= Gate.IMPORTED_BOTS_REPLACED and settings.users.is_imported_bot(
+        change.name
+    )
+    if not (replaces_bot or is_free_name(settings, change.name)):
         raise Refusal(Code.NAME_IN_USE, "nome")
     is_exempt = actor.revision >= Gate.WEBHOOKS_EXEMPTED and settings.get(RATE_EXEMPT, "", change.name)
     if is_exempt and not has_admin_rights(settings, actor.user, actor.auth):

@@ -17,6 +17,9 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.names import NameIndex
 
+BOT_SUFFIX: Final = "-bot"
+"""Ends the `ImportedUser.source` of an account that holds the posts of another service's bot."""
+
 
 class Users:
     """Also keeps ``names`` current."""
@@ -63,6 +66,12 @@ class Users:
         """Return whether an account is still locked as its import left it."""
         imported = self._store.get(IMPORTED_USER, user)
         return imported is not None and imported.verifier_hash == self.verifier_hash(user)
+
+    def is_imported_bot(self, user: str) -> bool:
+        """Return whether an account only holds a bot's imported posts. A webhook may use its name."""
+        imported = self._store.get(IMPORTED_USER, user)
+        is_bot = imported is not None and imported.source.endswith(BOT_SUFFIX)
+        return is_bot and self.is_unclaimed(user) and not self.is_erased(user)
 
     def verifier_hash(self, user: str) -> bytes:
         """Return the hash of a user's current password verifier, or empty bytes if the user has no password."""
