@@ -58,6 +58,11 @@ class Spool:
             (channel,),
         )
 
+    def number_of(self, channel: str, key: int) -> int | None:
+        """Return the number of a message's first post, or None if it is missing."""
+        query = "SELECT number FROM posts WHERE channel=? AND key=? AND part=0"
+        return next((int(number) for (number,) in self._database.execute(query, (channel, key))), None)
+
     def rows(self, channel: str, after: int = 0) -> Iterator[tuple[int, int | None, str]]:
         """Yield each post's number, the number that it replies to, and its encoded form, in order.
 

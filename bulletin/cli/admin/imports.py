@@ -1,7 +1,7 @@
 """The ``import`` command (see :mod:`bulletin.cli.admin.importer`)."""
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, tzinfo
 from functools import partial
 from pathlib import Path
@@ -14,13 +14,14 @@ import attrs
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer import slack, whatsapp
 from bulletin.cli.admin.importer.conflicts import show_conflicts
-from bulletin.cli.admin.importer.model import Channel
+from bulletin.cli.admin.importer.model import Channel, Part, Person
 from bulletin.cli.admin.importer.names import Namer, Renames
 from bulletin.cli.admin.importer.names_file import read_names_file
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.preview import show_preview
 from bulletin.cli.admin.importer.reset_links import write_links
-from bulletin.cli.admin.importer.target import Target, check_member_limit, fetch_target, with_progress
+from bulletin.cli.admin.importer.rosters import Rosters
+from bulletin.cli.admin.importer.target import Target, fetch_target, with_progress
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.archive import Archive
@@ -46,8 +47,8 @@ _ORDER_NAMES: Final = {
     DateOrder.YMD: N_("year/month/day"),
 }
 
-ReadChannels = Callable[[Plan, Callable[[int, int], object]], list[Channel]]
-"""Takes the plan to fill and a progress callback, and returns the channels of an export."""
+ReadChannels = Callable[[Plan, Callable[[int, int], object]], Iterable[Part]]
+"""Takes the plan to fill and a progress callback, and returns the parts of an export."""
 
 
 def _parse_export(text: str) -> Path:
@@ -86,10 +87,14 @@ def _parse_zone(text: str) -> tzinfo:
         Option(
             "private",
             FLAG,
-            N_("let only its authors read each channel; the default for WhatsApp"),
+            N_("let only its members read each channel; the default for WhatsApp"),
             excludes=("public",),
         ),
-        Option("public", FLAG, N_("let the whole board read each channel; the default for Slack")),
+        Option(
+            "public",
+            FLAG,
+            N_("let the whole board read a WhatsApp chat; Slack's private channels stay private"),
+        ),
         Option(
             "links",
             OptionType(_parse_new_file, path=True),
@@ -124,10 +129,11 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
     plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=is_private)
     await admin.run_in_thread(partial(_fill, plan, read, channel))
     target = await with_progress(admin, target, plan)
-    show_preview(admin, plan, target)
+    rosters = Rosters(plan, target)
+    show_preview(admin, plan, target, rosters)
     if show_conflicts(admin, plan, target):
         return EXIT_REFUSED
-    check_member_limit(plan)
+    rosters.check_limit()
     target.check_limits(plan, admin.command("limits"))
     if links is not None and len(target.locked_authors(plan)) > VALUES_PER_SETTING_MAX:
         template = N_(
@@ -135,7 +141,7 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
         )
         raise UserError(template, most=VALUES_PER_SETTING_MAX)
     if not options["dry_run"]:
-        await _import(admin, plan, target, links, yes=options["yes"])
+        await _import(admin, plan, target, rosters, links, yes=options["yes"])
     return EXIT_OK
 
 
@@ -165,20 +171,25 @@ async def _choose_reader(
         order=admin.show.translate(_ORDER_NAMES[order]),
         zone=str(zone or datetime.now().astimezone().tzname()),
     )
-    name = whatsapp.channel_name(archive, path)
+    name, members = whatsapp.channel_name(archive, path), frozenset(chat.members.keys)
+    if chat.members.has_unknown_exporter_left:
+        admin.show.notice(
+            N_(
+                "Warning: whoever exported this chat had left it, and WhatsApp doesn't say which author that is. "
+                "Remove them from the channel before you give out the links."
+            )
+        )
 
-    def read(plan: Plan, progress: Callable[[int, int], object]) -> list[Channel]:
+    def read(plan: Plan, progress: Callable[[int, int], object]) -> Iterable[Part]:
         plan.encodings[path] = chat.encoding
         messages = chat.messages(order, zone, plan.namer, plan.omissions, progress)
-        return [Channel(name, messages, default_name=whatsapp.default_name(name))]
+        return [Part([Channel(name, messages, default_name=whatsapp.default_name(name), members=members)])]
 
     return read, not options["public"]
 
 
-def _read_slack(root: str, plan: Plan, progress: Callable[[int, int], object]) -> list[Channel]:
-    return slack.SlackExport(
-        plan.archive, root, plan.omissions, plan.encodings, plan.namer, progress
-    ).channels()
+def _read_slack(root: str, plan: Plan, progress: Callable[[int, int], object]) -> Iterable[Part]:
+    return slack.SlackExport(plan.archive, root, plan.omissions, plan.encodings, plan.namer, progress).parts()
 
 
 async def _ask_date_order(admin: Admin, *, yes: bool) -> DateOrder:
@@ -197,25 +208,33 @@ async def _ask_date_order(admin: Admin, *, yes: bool) -> DateOrder:
 
 
 def _fill(plan: Plan, read: ReadChannels, name: str | None, report: ProgressCallback) -> None:
-    channels = read(plan, partial(report, _READING))
-    if name is not None:
-        if len(channels) != 1:
-            raise UserError(N_("--channel needs an export with one channel. Rename several with --names."))
-        channels = [attrs.evolve(channels[0], name=name)]
+    count = 0
+    colleagues: list[Person] = []
     try:
-        plan.add(channels, partial(report, N_("Sorting")))
+        for part in read(plan, partial(report, _READING)):
+            count += len(part.channels)
+            if name is not None and count > 1:
+                raise UserError(
+                    N_("--channel needs an export with one channel. Rename several with --names.")
+                )
+            channels = [attrs.evolve(each, name=name or each.name) for each in part.channels]
+            plan.add(channels, partial(report, N_("Sorting")))
+            colleagues += part.colleagues
     except (apsw.FullError, apsw.IOError, apsw.CantOpenError) as error:
         template = N_(
             "Cannot write a temporary file ({why}). Free some space, or set TMPDIR to another directory."
         )
         raise UserError(template, why=str(error)) from None
-    if channels and not plan.channels:
+    if count and not plan.channels:
         raise UserError(N_("The file of names skips every channel, so there is nothing to import."))
     if not plan.channels:
-        raise UserError(N_("The export has no public channel, so there is nothing to import."))
+        raise UserError(N_("The export has no channel, so there is nothing to import."))
+    plan.add_colleagues(colleagues)
 
 
-async def _import(admin: Admin, plan: Plan, target: Target, links: Path | None, *, yes: bool) -> None:
+async def _import(
+    admin: Admin, plan: Plan, target: Target, rosters: Rosters, links: Path | None, *, yes: bool
+) -> None:
     show, done = admin.show, [target.posts_done(channel) for channel in plan.channels]
     earlier = sum(filter(None, done))
     left = sum(channel.posts for channel in plan.channels) - earlier
@@ -225,10 +244,18 @@ async def _import(admin: Admin, plan: Plan, target: Target, links: Path | None, 
         await admin.confirm(
             show.language.count("Import {number} post? [y/N]", "Import {number} posts? [y/N]", left)
         )
+    elif (new := len(target.new_authors(plan))) and not yes:
+        await admin.confirm(
+            show.language.count("Create {number} account? [y/N]", "Create {number} accounts? [y/N]", new)
+        )
     with Progress(show.console) as progress:
         label = show.translate(N_("Importing"))
         writer = Writer(
-            admin, plan, target, lambda done, total: progress.bar(label, done, total, f"{done} / {total}")
+            admin,
+            plan,
+            target,
+            rosters,
+            lambda done, total: progress.bar(label, done, total, f"{done} / {total}"),
         )
         await writer.write()
     summary = show.language.count("Imported {number} post.", "Imported {number} posts.", writer.written)

@@ -5,6 +5,8 @@ Importing this module adds them to the table of operations in :mod:`bulletin.cor
 
 from typing import Annotated, Final
 
+import attrs
+
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.content.reactions import EMOJIS_MAX
 from bulletin.core.board.handlers import imports
@@ -12,6 +14,7 @@ from bulletin.core.board.model import Reactions
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.levels import SERVED_LEVEL
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.operations import budgets
 from bulletin.core.operations.basics import valid_emoji
@@ -26,11 +29,13 @@ from bulletin.core.operations.request_fields import (
     is_true,
     number_field,
 )
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.operations.table import Query, Write, operation
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import Field, Integer, list_of, of_type, string
 
 _NAMES: Final = list_of(validation.name)
+_MEMBERS: Final = Field("membros members", list_of(validation.name, ROLES_PER_REQUEST_MAX), ())
 _SOURCE: Final = Field("origem source", validation.operation_id)
 
 
@@ -88,7 +93,7 @@ class ImportUser(Write[Noted]):
 @operation("importar canal", "import_channel", budget=budgets.WRITE)
 @value
 class ImportChannel(Write[Noted]):
-    """A request to create a channel for ``total`` imported posts."""
+    """A request to create a channel for ``total`` imported posts, with its members. One may be its ``owner``."""
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, CHANNEL]
@@ -97,9 +102,16 @@ class ImportChannel(Write[Noted]):
     topic: Annotated[str, Field("topico topic", validation.Text(TOPIC_BYTES_MAX), "")] = ""
     is_private: Annotated[bool, Field("privado private", is_true, default=False)] = False
     is_archived: Annotated[bool, Field("arquivado archived", is_true, default=False)] = False
+    owner: Annotated[str, Field("dono owner", validation.name, "")] = ""
+    members: Annotated[tuple[str, ...], _MEMBERS] = ()
+
+    def first_level(self) -> int:
+        return 27 if self.owner or self.members else super().first_level()
 
     def draft(self) -> Draft:
-        new = imports.NewChannel(self.source, self.total, self.topic, self.is_private, self.is_archived)
+        new = imports.NewChannel(
+            self.source, self.total, self.topic, self.is_private, self.is_archived, self.owner, self.members
+        )
         return imports.IMPORT_CHANNEL.draft(self.channel, new)
 
 
@@ -116,10 +128,14 @@ class ImportPost(WriteWithFiles[Noted]):
     reply: Annotated[int, number_field("responde reply", 0, CLOCK_MAX, 0)] = 0
     files: Annotated[tuple[Attachment, ...], FILES] = ()
     reactions: Annotated[Reactions, Field("reacoes reactions", _reactions, (), pack=dict)] = ()
+    is_pinned: Annotated[bool, Field("fixada pinned", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 27 if self.is_pinned else super().first_level()
 
     def draft(self) -> Draft:
         files = tuple(file.entry() for file in self.files)
-        new = imports.NewPost(self.source, self.number, self.reply, files, self.reactions)
+        new = imports.NewPost(self.source, self.number, self.reply, files, self.reactions, self.is_pinned)
         return imports.IMPORT_POST.draft(self.channel, new, self.message)
 
 
@@ -133,6 +149,9 @@ class ImportProgress(Reply):
     :param locked: the imported users, from any source, who have not chosen a password yet.
     :param erased: the erased users, whom an import must not bring back.
     :param unused: the existing channel that can take a public channel's history, if any.
+    :param marks: the source of each user whose source is that in the request, followed by a hyphen and more.
+    :param private: the imported channels that are private now.
+    :param level: the board's level, which decides what an import can write.
     """
 
     sources: Annotated[dict[str, str], Field("origens sources", _sources)]
@@ -141,6 +160,10 @@ class ImportProgress(Reply):
     locked: Annotated[tuple[str, ...], Field("trancados locked", _NAMES)]
     erased: Annotated[tuple[str, ...], Field("eliminados erased", _NAMES, ())] = ()
     unused: Annotated[str, Field("sem_uso unused", validation.name, "")] = ""
+    marks: Annotated[dict[str, str], Field("marcas marks", _sources, {})] = attrs.Factory(dict)
+    private: Annotated[tuple[str, ...], Field("privados private", _NAMES, ())] = ()
+    level: Annotated[int, number_field("nivel level", 0, CLOCK_MAX, SERVED_LEVEL)] = SERVED_LEVEL
+    has_profiles: Annotated[bool, Field("perfis profiles", is_true, default=False)] = False
 
 
 @operation("listar importacoes", "imports", budget=budgets.LOOKUP)

@@ -10,11 +10,13 @@
     whatsapp_phrases            what WhatsApp itself writes into a chat
     whatsapp_authors            separates an entry's author from its text
     whatsapp_people             names authors and mentioned people, and keeps their phone numbers out
+    whatsapp_members            who is still in the chat
     whatsapp_dates              the many spellings of a message's date and time
     names                       the names that authors and channels get on the board
     names_file                  parses the file of ``--names``
     phone_numbers               recognizes phone numbers in names; the neutral names that replace them
     plan, target, preview       what the import will write; what is on the board already; how both are shown
+    rosters                     who gets a role in each channel
     conflicts                   the names that stop an import, and the lines that resolve them
     writer                      sends the plan through the control socket
     reset_links                 the links with which the authors choose their passwords

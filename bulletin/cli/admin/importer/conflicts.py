@@ -53,7 +53,7 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
     for name, author in plan.authors.items():
         if name in erased:
             kind, new = _ERASED_AUTHORS, SKIP
-        elif author.people[0].is_unnamed and name not in plan.namer.mapped and name not in progress.users:
+        elif author.people[0].is_unnamed and name not in plan.namer.mapped and name not in target.own:
             kind, new = _UNNAMED_AUTHORS, ""
         elif name in accounts:
             kind, new = _TAKEN_AUTHORS, accounts[name]

@@ -1,7 +1,7 @@
 """The format-independent data model of an export."""
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from enum import StrEnum, auto
 
 import attrs
@@ -28,6 +28,16 @@ class Omission(StrEnum):
     PINS = auto()
     DESCRIPTIONS = auto()
     UNKNOWN_CONTENT = auto()
+    CANVASES = auto()
+    PEOPLE = auto()
+    UNLISTED_MEMBERS = auto()
+    MEMBERSHIPS = auto()
+    OWNERS = auto()
+    ADMINISTRATORS = auto()
+    TITLES = auto()
+    EMAIL_ADDRESSES = auto()
+    TIME_ZONES = auto()
+    PROFILE_DETAILS = auto()
 
 
 Omissions = Counter[Omission]
@@ -43,6 +53,8 @@ class Person:
     :param is_unnamed: whether ``name`` is only a word such as "You".
     :param seed: what a neutral name for the person is made from, if not from ``key``. It has no phone number.
     :param is_guest: whether the person could read only the channels of which they were a member.
+    :param has_id: whether ``key`` is an id that the service has given, and so neither a name nor a phone number.
+    :param title: what the person does, such as "Designer".
     """
 
     key: str
@@ -52,6 +64,9 @@ class Person:
     is_unnamed: bool = False
     seed: str = attrs.field(default="", eq=False)
     is_guest: bool = False
+    is_bot: bool = False
+    has_id: bool = False
+    title: str = ""
 
 
 @attrs.frozen
@@ -72,6 +87,7 @@ class Message:
     parent: int | None = None
     files: tuple[tuple[str, str, str], ...] = ()
     reactions: tuple[tuple[str, tuple[Person, ...]], ...] = ()
+    is_pinned: bool = False
 
 
 @attrs.frozen
@@ -81,6 +97,9 @@ class Channel:
     :param default_name: its name on the board unless the operator chooses one, if that differs from ``name``.
     :param members: the keys of the people who are in it.
     :param is_for_everybody: whether nobody can leave it.
+    :param is_private: whether it stays private, whatever the options say.
+    :param creator: the key of the person who created it.
+    :param pins: the keys of pinned messages, besides those that say so themselves.
     """
 
     name: str
@@ -90,3 +109,19 @@ class Channel:
     default_name: str = ""
     members: frozenset[str] = frozenset()
     is_for_everybody: bool = False
+    is_private: bool = False
+    creator: str = ""
+    pins: frozenset[int] = frozenset()
+
+
+@attrs.frozen
+class Part:
+    """A part of an export. A reader yields the next one only after all messages of this one were read.
+
+    Look-alike names are numbered in the order of their appearance. So a later part changes no name in an earlier one.
+
+    :param colleagues: the people who belong to the workspace, even if they never wrote.
+    """
+
+    channels: Sequence[Channel]
+    colleagues: Sequence[Person] = ()

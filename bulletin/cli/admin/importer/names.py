@@ -213,6 +213,10 @@ class Namer:
             )
         return self._channels[name]
 
+    def skips_channel(self, name: str) -> bool:
+        """Return whether a channel is to be left out. Unlike `channel`, this reserves no name."""
+        return self.renames.find("#" + (self._only_channel or name)) == SKIP
+
     def identify(self, people: Collection[Person]) -> None:
         """Decide whom each line of the names file means. That takes all people, so call it before `user`."""
         self.people = PeopleIndex(people)

@@ -15,10 +15,17 @@ from bulletin.cli.admin.importer.names import Namer, clean_name, suits_person
 from bulletin.cli.admin.importer.phone_numbers import replace_phone_numbers
 from bulletin.cli.archive import Archive
 from bulletin.core.board.content.reactions import EMOJIS_MAX
+from bulletin.core.board.handlers.marks import PINS_MAX
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
+from bulletin.core.board.subjects.users import BOT_SUFFIX
 from bulletin.core.board.text.validation import CONTROL_IN_TEXT, is_blank, visible_form
 from bulletin.core.errors import N_
-from bulletin.core.limits import FILE_NAME_BYTES_MAX, FILES_PER_POST, MESSAGE_BYTES_MAX
+from bulletin.core.limits import (
+    FILE_NAME_BYTES_MAX,
+    FILES_PER_POST,
+    MESSAGE_BYTES_MAX,
+    PROFILE_LINE_BYTES_MAX,
+)
 from bulletin.core.utf8 import decode_prefix, normalize_line_breaks
 from bulletin.i18n import UserError
 from bulletin.storage.import_spool import Spool, SpooledPost
@@ -36,15 +43,17 @@ _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 
 @attrs.define
 class Author:
-    """Somebody who wrote a post or reacted to one.
+    """Somebody who needs an account: a colleague, or anybody who wrote a post or reacted to one.
 
     :param people: who that is in the export. There are several if the file of names has merged them.
+    :param has_left: whether they are neither a colleague nor in any channel. They get no link.
     """
 
     name: str
     people: list[Person] = attrs.Factory(list)
     posts: int = 0
     file_bytes: int = 0
+    has_left: bool = True
 
     @property
     def original(self) -> str:
@@ -54,6 +63,14 @@ class Author:
     @property
     def is_guest(self) -> bool:
         return any(person.is_guest for person in self.people)
+
+    @property
+    def is_inactive(self) -> bool:
+        return all(person.is_inactive for person in self.people)
+
+    @property
+    def title(self) -> str:
+        return "" if self.is_inactive else clean_name(self.people[0].title, PROFILE_LINE_BYTES_MAX)
 
     @property
     def display_name(self) -> str:
@@ -68,15 +85,20 @@ class PlannedChannel:
     :param original: its name in the export.
     :param source: a digest of everything that is written to it. Only an import with the same digest can resume it.
     :param first: the time of its oldest post, like ``last`` for the newest.
-    :param members: the keys in the export of the people who are in it.
+    :param members: the keys in the export of the people who are in it, like ``creator``.
+    :param pins: the numbers of its pinned posts.
+    :param authors: the names of those who wrote in it. ``participants`` also has those who reacted.
     """
 
     name: str
     original: str
     topic: str
     is_archived: bool
-    members: frozenset[str] = frozenset()
-    is_for_everybody: bool = False
+    is_private: bool
+    members: frozenset[str]
+    creator: str
+    is_for_everybody: bool
+    pins: frozenset[int] = frozenset()
     source: str = ""
     posts: int = 0
     replies: int = 0
@@ -85,13 +107,14 @@ class PlannedChannel:
     first: float = inf
     last: float = -inf
     authors: set[str] = attrs.Factory(set)
+    participants: set[str] = attrs.Factory(set)
 
 
 class Plan:
     """Everything that an import writes.
 
     :param file_bytes_max: the board's limit for one file. Larger files are left out.
-    :param is_private: whether only their authors may read the channels.
+    :param is_private: whether all channels become private, and not only those that were.
     """
 
     def __init__(
@@ -106,12 +129,25 @@ class Plan:
         self.encodings: Final[dict[str, str]] = {}
         self.channels: Final[list[PlannedChannel]] = []
         self.authors: Final[dict[str, Author]] = {}
-        self._export_digest: Final = blake2b(digest_size=16)
+        self.by_key: Final[dict[str, tuple[Person, Author]]] = {}
+        """The people who get an account, by their keys in the export."""
+        self._export_digests: Final[dict[bool, blake2b]] = {}
+        """By `Channel.is_private`."""
 
     @property
     def export(self) -> str:
-        """A digest of the channels that are not skipped, whatever the names and the time zone. It marks the new users."""
-        return self._export_digest.hexdigest()
+        """A digest of the channels that are not skipped, whatever the names and the time zone.
+
+        Private channels count only if no public one has a message. So an export that adds them has the same digest.
+        """
+        return self._export_digests.get(False, self._export_digests.get(True, _new_digest())).hexdigest()
+
+    def mark(self, author: Author) -> str:
+        """Return the mark of an author's new account, by which a later run knows whose it is."""
+        person = author.people[0]
+        id_ = blake2b(person.key.encode(errors="replace"), digest_size=8).hexdigest()
+        mark = f"{self.export}-{id_}" if person.has_id else self.export
+        return mark + BOT_SUFFIX if all(each.is_bot for each in author.people) else mark
 
     def add(self, channels: Sequence[Channel], progress: Callable[[int, int], object]) -> None:
         """Read all messages.
@@ -126,25 +162,54 @@ class Plan:
                 self.omissions[Omission.SKIPPED_CHANNELS] += 1
                 continue
             topic = clean_name(channel.topic, TOPIC_BYTES_MAX)
+            is_private = self.is_private or channel.is_private
             planned = PlannedChannel(
-                name, channel.name, topic, channel.is_archived, channel.members, channel.is_for_everybody
-            )
-            digest = blake2b(f"{self.is_private} {topic}".encode(), digest_size=16)
+                name, channel.name, topic, channel.is_archived, is_private,
+                channel.members, channel.creator, channel.is_for_everybody,
+            )  # fmt: skip
+            digest, pins = _new_digest(f"{is_private} {topic}"), set(channel.pins)
             for message in channel.messages:
+                if self.spool.has(name, message.key):
+                    continue  # Slack lists some messages on two days.
+                self._add_to_export_digest(channel, message)
                 self._add_message(planned, message, digest)
+                if message.is_pinned:
+                    pins.add(message.key)
             if joined := self.spool.join_orphans(name):
                 digest.update(f"{joined} joined".encode())
             planned.source = digest.hexdigest()
             self._link_replies(planned, progress)
+            self._pin(planned, pins)
             self.channels.append(planned)
         if sum(channel.reactions for channel in self.channels) > REACTIONS_MAX:
             template = N_("The export has more than the limit of {most} reactions. Export a shorter period.")
             raise UserError(template, most=REACTIONS_MAX)
 
+    def add_colleagues(self, colleagues: Sequence[Person]) -> None:
+        """Add accounts for those who never wrote. Call this once, after the last `add`."""
+        listed = {person.key for person in colleagues}
+        members = {key for channel in self.channels for key in channel.members}
+        silent = [
+            person
+            for person in colleagues
+            if not (person.key in self.by_key or person.is_inactive or self.namer.is_skipped(person))
+        ]
+        if len(self.authors) + len(silent) > AUTHORS_MAX:  # A large community has mostly onlookers.
+            readers = {key for channel in self.channels if channel.is_private for key in channel.members}
+            silent = [person for person in silent if person.key in readers]
+        for person in silent:
+            self._author(person)
+        for key in self.by_key.keys() & (listed | members):
+            self.by_key[key][1].has_left = False
+        self.omissions[Omission.PEOPLE] = len(listed - self.by_key.keys())
+
+    def _add_to_export_digest(self, channel: Channel, message: Message) -> None:
+        if channel.is_private not in self._export_digests:
+            self._export_digests[channel.is_private] = _new_digest()
+        line = f"{message.key} {message.author.key}\n"
+        self._export_digests[channel.is_private].update(line.encode(errors="replace"))
+
     def _add_message(self, channel: PlannedChannel, message: Message, digest: blake2b) -> None:
-        if self.spool.has(channel.name, message.key):
-            return  # Slack lists some messages on two days.
-        self._export_digest.update(f"{message.key} {message.author.key}\n".encode(errors="replace"))
         if self.namer.is_skipped(message.author):
             self.omissions[Omission.SKIPPED_MESSAGES] += 1
             return
@@ -166,6 +231,7 @@ class Plan:
         author.posts += len(parts)
         author.file_bytes += sum(self.archive.sizes[path] for path, *_ in files)
         channel.authors.add(author.name)
+        channel.participants.update([author.name], *reactions.values())
         channel.posts += len(parts)
         channel.files += len(files)
         channel.reactions += sum(map(len, reactions.values()))
@@ -194,6 +260,7 @@ class Plan:
         author = self.authors[name]
         if person not in author.people:
             author.people.append(person)
+            self.by_key[person.key] = person, author
         return author
 
     def _reactions(self, message: Message) -> dict[str, list[str]]:
@@ -216,6 +283,15 @@ class Plan:
             progress(number, channel.posts)
             channel.replies += bool(reply)
             self.omissions[Omission.THREAD_LINKS] += reply is None
+
+    def _pin(self, channel: PlannedChannel, keys: set[int]) -> None:
+        numbers = sorted(filter(None, (self.spool.number_of(channel.name, key) for key in keys)))
+        channel.pins = frozenset(numbers[-PINS_MAX:])
+        self.omissions[Omission.PINS] += len(keys) - len(channel.pins)
+
+
+def _new_digest(text: str = "") -> blake2b:
+    return blake2b(text.encode(), digest_size=16)
 
 
 def _parts(text: str, files: list[tuple[str, str, str]]) -> Iterator[tuple[str, list[tuple[str, str, str]]]]:

@@ -1,11 +1,15 @@
 """Shows what an import will do, before it writes anything."""
 
+from collections import Counter
 from typing import Final
 
+import attrs
+
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.importer.model import Omission, Person
+from bulletin.cli.admin.importer.model import Omission, Omissions, Person
 from bulletin.cli.admin.importer.phone_numbers import phone_numbers_in
 from bulletin.cli.admin.importer.plan import Plan
+from bulletin.cli.admin.importer.rosters import Rosters
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.lists.preview import notify_of_encodings
 from bulletin.cli.output import format_time
@@ -14,10 +18,8 @@ from bulletin.core.errors import N_
 from bulletin.runtime.escape import escape_controls
 
 _OMISSIONS: Final = {
-    Omission.PRIVATE_CONVERSATIONS: N_("private channels and direct conversations: {number}"),
-    Omission.UNLISTED_FOLDERS: N_(
-        "folders that match no channel in channels.json, and may be private: {number}"
-    ),
+    Omission.PRIVATE_CONVERSATIONS: N_("direct and group conversations: {number}"),
+    Omission.UNLISTED_FOLDERS: N_("folders that match no listed channel, and may be private: {number}"),
     Omission.SKIPPED_CHANNELS: N_("channels that the file of names skips: {number}"),
     Omission.SKIPPED_MESSAGES: N_("messages by authors whom the file of names skips: {number}"),
     Omission.DELETED_MESSAGES: N_("deleted and view-once messages: {number}"),
@@ -31,15 +33,25 @@ _OMISSIONS: Final = {
     Omission.THREAD_LINKS: N_("first posts of threads (the oldest reply takes their place): {number}"),
     Omission.DAMAGED_CHARACTERS: N_("characters that are not valid UTF-8: {number}"),
     Omission.LINK_PREVIEWS: N_("link previews: {number}"),
-    Omission.PINS: N_("pins (their posts are kept): {number}"),
+    Omission.PINS: N_("pins without an imported post, or beyond what the board takes: {number}"),
     Omission.DESCRIPTIONS: N_("descriptions of channels that also have a topic: {number}"),
     Omission.UNKNOWN_CONTENT: N_("parts of messages in a format that the import does not know: {number}"),
+    Omission.CANVASES: N_("canvases: {number}"),
+    Omission.PEOPLE: N_("people who get no account, such as bots and former users without posts: {number}"),
+    Omission.UNLISTED_MEMBERS: N_("members of channels who are not in the list of users: {number}"),
+    Omission.MEMBERSHIPS: N_("memberships of public channels, because joining is off: {number}"),
+    Omission.OWNERS: N_("owners of channels whose creator has left, or is a bot or a guest: {number}"),
+    Omission.ADMINISTRATORS: N_("administrators' rights (appoint administrators yourself): {number}"),
+    Omission.TITLES: N_("titles, because profiles are off or the account exists: {number}"),
+    Omission.EMAIL_ADDRESSES: N_("e-mail addresses: {number}"),
+    Omission.TIME_ZONES: N_("time zones: {number}"),
+    Omission.PROFILE_DETAILS: N_("profiles with a photo, a status, a phone number or other fields: {number}"),
 }
 
 _READERS: Final = {
     "anybody": N_("anybody who reaches the board"),
     "members": N_("every member of the board"),
-    "authors": N_("only its authors"),
+    "authors": N_("only its members"),
 }
 
 _ACCOUNTS: Final = {
@@ -52,15 +64,18 @@ _ACCOUNTS: Final = {
     "taken": N_("name is taken"),
 }
 
+_MARKS: Final = {"guest": N_("guest"), "left": N_("has left, no link")}
+
 _NAMES_SHOWN_MAX: Final = 10
 
 
-def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
+def show_preview(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -> None:
     notify_of_encodings(admin.show, plan.encodings)
-    _show_channels(admin, plan, target)
+    _show_channels(admin, plan, target, rosters)
     _show_authors(admin, plan, target)
     _show_mentioned(admin, plan)
-    omitted = {kind: plan.omissions[kind] for kind in Omission if plan.omissions[kind]}
+    omissions = plan.omissions + rosters.omissions + _unsupported(plan, target)
+    omitted = {kind: omissions[kind] for kind in Omission if omissions[kind]}
     admin.show.record(type="omitted", **{kind.value: number for kind, number in omitted.items()})
     if omitted:
         admin.show.line("")
@@ -68,11 +83,15 @@ def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
     for kind, number in omitted.items():
         admin.print_item(_OMISSIONS[kind], number=number)
     admin.show.line("")
-    if plan.is_private:
-        admin.show.say(
-            N_("The posts are private. The whole board will see the names of the channels and authors.")
+    _show_readers(admin, plan, target, rosters)
+    new = target.new_authors(plan)
+    if not target.is_upgraded and (_lost_pins(plan, target) or any(each.title for each in new)):
+        template = N_(
+            "Warning: the board's upgrade is not finished. So pins and titles are left out. To keep them, "
+            "first run: {command}"
         )
-    if target.settings[POLICY] != INVITE_ONLY and any(each.is_guest for each in target.new_authors(plan)):
+        admin.show.notice(template, command=admin.command("upgrade", "--finish"))
+    if target.settings[POLICY] != INVITE_ONLY and any(each.is_guest for each in new):
         template = N_(
             "The guests can read all public channels until the board is invite-only. Run: {command}"
         )
@@ -80,11 +99,50 @@ def show_preview(admin: Admin, plan: Plan, target: Target) -> None:
     _warn(admin, plan, target)
 
 
-def _show_channels(admin: Admin, plan: Plan, target: Target) -> None:
+def _lost_pins(plan: Plan, target: Target) -> int:
+    if target.is_upgraded:
+        return 0
+    return sum(len(channel.pins) for channel in plan.channels if not target.is_finished(channel))
+
+
+def _unsupported(plan: Plan, target: Target) -> Omissions:
+    """Count what the plan has, but this board doesn't take."""
+    created = {author.name for author in target.new_authors(plan)} | target.own if target.has_profiles else ()
+    titles = sum(bool(author.title) for name, author in plan.authors.items() if name not in created)
+    return Counter({Omission.PINS: _lost_pins(plan, target), Omission.TITLES: titles})
+
+
+def _show_readers(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -> None:
+    """Say who can't read the private channels, and what outsiders learn of them."""
+    private = [channel.name for channel in plan.channels if channel.is_private]
+    if private and target.settings[POLICY] != INVITE_ONLY:
+        template = N_(
+            "Everybody will see the names of the private channels, though not their posts, because the board is "
+            "not invite-only. To hide the names, first run: {command}"
+        )
+        admin.show.say(template, command=admin.command("policy", "invite"))
+    for channel, roster in rosters.by_channel.items():
+        if roster.excluded:
+            template = N_(
+                "These authors had left #{channel}, so they get no access. Their posts are kept: {names}"
+            )
+            admin.show.say(template, channel=channel, names=escape_controls(", ".join(roster.excluded)))
+    if empty := [
+        name for name in private if name in rosters.by_channel and not rosters.by_channel[name].members
+    ]:
+        template = N_(
+            "Warning: these private channels get no members, so an administrator must add them: {names}"
+        )
+        admin.show.notice(template, names=", ".join(empty))
+
+
+def _show_channels(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -> None:
     is_closed = target.settings[POLICY] == INVITE_ONLY
-    readers = "authors" if plan.is_private else "members" if is_closed else "anybody"
     rows = []
     for channel in plan.channels:
+        readers = "authors" if channel.is_private else "members" if is_closed else "anybody"
+        roster = rosters.by_channel.get(channel.name)
+        roles = attrs.asdict(roster) if roster else {}
         counts = {
             "posts": channel.posts,
             "replies": channel.replies,
@@ -94,22 +152,29 @@ def _show_channels(admin: Admin, plan: Plan, target: Target) -> None:
         first, last = (channel.first, channel.last) if channel.posts else (None, None)
         done = target.posts_done(channel) or 0
         admin.show.record(
-            type="channel", channel=channel.name, **counts, first=first, last=last, readers=readers, done=done
-        )
+            type="channel", channel=channel.name, **counts, first=first, last=last, readers=readers, done=done,
+            **roles,
+        )  # fmt: skip
         days = ("-" if time is None else format_time(time)[:10] for time in (first, last))
+        owner = escape_controls(roster.owner if roster else "") or "-"
         rows.append(
-            (channel.name, *map(str, counts.values()), *days, admin.show.translate(_READERS[readers]))
+            (channel.name, *map(str, counts.values()), *days, owner, admin.show.translate(_READERS[readers]))
         )
     headings = N_("channel"), N_("posts"), N_("replies"), N_("reactions"), N_("files")
-    admin.show.table((*headings, N_("first"), N_("last"), N_("readable by")), rows)
+    admin.show.table((*headings, N_("first"), N_("last"), N_("owner"), N_("readable by")), rows)
     for channel in plan.channels:
-        if target.fills_existing(plan, channel):
+        if target.fills_existing(channel):
             template = N_("#{channel} exists and has never had a post, so it takes the imported history.")
             admin.show.notice(template, channel=channel.name)
+    if target.kept:
+        template = N_(
+            "An earlier version has imported these channels a little differently. They stay as they are: {names}"
+        )
+        admin.show.notice(template, names=", ".join(sorted(target.kept)))
 
 
 def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
-    taken, imported = {author.name for author, _ in target.taken_authors(plan)}, set(target.progress.users)
+    taken = {author.name for author, _ in target.taken_authors(plan)}
     inactive, erased, rows = target.inactive_names(plan), target.erased_authors(plan), []
     for author in sorted(plan.authors.values(), key=lambda author: (-author.posts, author.name)):
         person = target.people.get(author.name)
@@ -119,11 +184,12 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
             account = "erased"
         elif person is None and author.name in inactive:
             account = "inactive"
-        elif person is None or author.name in imported:
-            account = "new" if person is None else "imported"
+        elif person is None or author.name in target.own:
+            account = "imported" if author.name in target.own else "new"
         else:
             account = "existing" if person.has_password else "unprotected"
-        mark = {"guest": True} if author.is_guest and account in ("new", "imported") else {}
+        flags = {"guest": author.is_guest, "left": author.has_left and not author.is_inactive}
+        mark = {flag: True for flag, is_set in flags.items() if is_set and account in ("new", "imported")}
         admin.show.record(
             type="author",
             user=author.name,
@@ -132,7 +198,7 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
             account=account,
             **mark,
         )
-        kind = ", ".join(map(admin.show.translate, [_ACCOUNTS[account], *[N_("guest")] * len(mark)]))
+        kind = ", ".join(map(admin.show.translate, [_ACCOUNTS[account], *map(_MARKS.__getitem__, mark)]))
         described = ", ".join(map(_describe, author.people))
         cells = author.name, described, str(author.posts), kind
         rows.append(tuple(map(escape_controls, cells)))
@@ -176,6 +242,8 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
             more = ["…"] if len(names) > _NAMES_SHOWN_MAX else []
             admin.show.notice(template, names=", ".join(names[:_NAMES_SHOWN_MAX] + more))
 
+    private = (channel for channel in plan.channels if channel.is_private and not target.is_finished(channel))
+    readers = (plan.by_key[key][1] for channel in private for key in channel.members if key in plan.by_key)
     mapped = [
         target.people[name] for name in sorted(plan.namer.mapped & plan.authors.keys() & target.people.keys())
     ]
@@ -198,5 +266,5 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
         N_(
             "Warning: these accounts were removed or have no password, so they can't read a private channel: {names}"
         ),
-        [name for name in plan.authors if plan.is_private and not target.can_be_member(name)],
+        sorted({each.name for each in readers if not (each.is_inactive or target.can_be_member(each.name))}),
     )

@@ -1,6 +1,7 @@
 """Reads Slack's export: ``users.json``, ``channels.json``, and ``CHANNEL/YYYY-MM-DD.json`` for each day.
 
-Only the channels that ``channels.json`` lists as public are read. Some tools add the files as ``__uploads/ID/NAME``.
+A full export also lists private channels in ``groups.json``. Direct messages are never read.
+Some tools add the files as ``__uploads/ID/NAME``.
 """
 
 import re
@@ -8,10 +9,16 @@ import unicodedata
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from enum import IntEnum, auto
+from operator import attrgetter
+from statistics import mode
+from sys import intern
 from typing import Any, Final, NamedTuple
 
+import attrs
+
 from bulletin.cli.admin.importer.json_list import read_objects
-from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
+from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Part, Person
 from bulletin.cli.admin.importer.names import REDACTED, Namer, as_mention
 from bulletin.cli.admin.importer.phone_numbers import has_phone_number, replace_phone_numbers
 from bulletin.cli.admin.importer.slack_coverage import lacks_words, loses_content
@@ -31,7 +38,9 @@ JSON_BYTES_MAX: Final = 100 * 10**6
 Node = dict[str, Any]
 
 _CHANNELS: Final = "channels.json"
-_PRIVATE_LISTS: Final = ("groups.json", "dms.json", "mpims.json")
+_USERS: Final = "users.json"
+_ORGANIZATION_USERS: Final = "org_users.json"
+_CANVASES: Final = "canvases.json"
 _DAY: Final = re.compile(r"([^/]+)/\d{4}-\d\d-\d\d\.json", re.IGNORECASE)
 _UPLOAD: Final = re.compile(r"__uploads/([^/]+)/[^/]+", re.IGNORECASE)
 _TIMESTAMP: Final = re.compile(r"([0-9]{1,10})(?:\.([0-9]*))?")
@@ -61,8 +70,9 @@ _EXTERNAL_URL: Final = re.compile(
     r"https?://(?!(?:[^/?#]*[.@])?slack(?:-[a-z]+)?\.(?:com|net)\b)[^\s<>]+", re.IGNORECASE
 )
 
-_SLACKBOT: Final = Person("USLACKBOT", "Slackbot", is_inactive=True)
+_SLACKBOT: Final = Person("USLACKBOT", "Slackbot", is_inactive=True, is_bot=True, has_id=True)
 _GUEST_FLAGS: Final = "is_restricted", "is_ultra_restricted", "is_stranger"
+_PROFILE_DETAILS: Final = "image_original", "phone", "skype", "pronouns", "status_text", "fields"
 _NAME_LENGTH_MAX: Final = 256
 _PASSES: Final = 2
 """The messages are read once for their authors, and once for their content."""
@@ -118,9 +128,44 @@ def _name(node: Node, *fields: str) -> str:
 
 def _person(id_: str, user: Node, profile: Node) -> Person:
     real_name = _name(profile, "real_name", "display_name") or _name(user, "real_name")
-    is_inactive = id_ == _SLACKBOT.key or any(user.get(flag) is True for flag in ("deleted", "is_bot"))
-    is_guest = any(each.get(flag) is True for each in (user, profile) for flag in _GUEST_FLAGS)
-    return Person(id_, _name(user, "name") or real_name or id_, real_name, is_inactive, is_guest=is_guest)
+    is_bot = id_ == _SLACKBOT.key or user.get("is_bot") is True
+    return Person(
+        id_,
+        _name(user, "name") or real_name or id_,
+        real_name,
+        is_inactive=is_bot or user.get("deleted") is True,
+        is_guest=any(each.get(flag) is True for each in (user, profile) for flag in _GUEST_FLAGS),
+        is_bot=is_bot,
+        has_id=True,
+        title=_name(profile, "title"),
+    )
+
+
+def _unimported_details(user: Node) -> list[Omission]:
+    profile = _node(user.get("profile"))
+    details = {
+        Omission.ADMINISTRATORS: any(map(user.get, ("is_admin", "is_owner", "is_primary_owner"))),
+        Omission.EMAIL_ADDRESSES: profile.get("email"),
+        Omission.TIME_ZONES: user.get("tz"),
+        Omission.PROFILE_DETAILS: any(map(profile.get, _PROFILE_DETAILS)),
+    }
+    return [kind for kind, value in details.items() if value]
+
+
+class _Audience(IntEnum):
+    """Who could read a conversation, from the widest to the narrowest."""
+
+    PUBLIC = auto()
+    PRIVATE = auto()
+    DIRECT = auto()
+
+
+_LISTS: Final = {
+    _CHANNELS: _Audience.PUBLIC,
+    "groups.json": _Audience.PRIVATE,
+    "dms.json": _Audience.DIRECT,
+    "mpims.json": _Audience.DIRECT,
+}
 
 
 class _Listing(NamedTuple):
@@ -131,17 +176,33 @@ class _Listing(NamedTuple):
     folder: str
     topic: str
     purpose: str
-    is_private: bool
+    audience: _Audience
     is_archived: bool
     is_general: bool
+    creator: str
+    members: frozenset[str]
+    pins: frozenset[int]
 
 
-def _listing(entry: Node) -> _Listing:
+def _listing(entry: Node, audience: _Audience) -> _Listing:
+    """Read an entry of a list. Its flags can narrow that list's audience."""
     id_, name = _name(entry, "id"), _name(entry, "name")
     topic, purpose = (_text(_node(entry.get(field)), "value") for field in ("topic", "purpose"))
-    is_private = any(map(entry.get, ("is_private", "is_im", "is_mpim")))
+    # Slack names a group message "mpdm-ana--bia--caio-1", and a tool may omit its flag.
+    if entry.get("is_im") or entry.get("is_mpim") or name.startswith("mpdm-"):
+        audience = _Audience.DIRECT
+    elif entry.get("is_private") or entry.get("is_group"):
+        audience = max(audience, _Audience.PRIVATE)
     is_archived, is_general = (entry.get(flag) is True for flag in ("is_archived", "is_general"))
-    return _Listing(id_, name, _folded(name or id_), topic, purpose, is_private, is_archived, is_general)
+    members = frozenset(intern(each) for each in _list(entry.get("members")) if isinstance(each, str))
+    # A pinned file has an id that is no time. Numbers below 0 match no message, so it counts as left out.
+    pins = frozenset(
+        _microseconds(_node(pin).get("id")) or -place for place, pin in enumerate(_list(entry.get("pins")), 1)
+    )
+    return _Listing(
+        id_, name, _folded(name or id_), topic, purpose, audience,
+        is_archived, is_general, _name(entry, "creator"), members, pins,
+    )  # fmt: skip
 
 
 def _external_url(file: Node) -> str:
@@ -159,7 +220,7 @@ def _is_link_preview(attachment: Node) -> bool:
 
 
 class SlackExport:
-    """The public channels of a workspace.
+    """The channels and the people of a workspace.
 
     :param root: the result of `find_root`.
     :param omissions: counts what is left out.
@@ -193,47 +254,88 @@ class SlackExport:
             elif match := _DAY.fullmatch(relative):
                 archive.check_size(path, JSON_BYTES_MAX)
                 self._days[_folded(match[1])].append(path)
-            elif relative.lower() not in {_CHANNELS, "users.json", *_PRIVATE_LISTS}:
+            elif relative.lower() not in {_USERS, _ORGANIZATION_USERS, _CANVASES, *_LISTS}:
                 omissions[Omission.UNNAMED_FILES] += 1
         self._unnamed_uploads: Final = set(self._uploads.values())
         omissions[Omission.UNNAMED_FILES] += len(self._unnamed_uploads)
         self._read_bytes = 0
         self._total_bytes: Final = sum(archive.sizes[path] for days in self._days.values() for path in days)
-        self._people: Final = {_SLACKBOT.key: _SLACKBOT} | {
-            id_: _person(id_, user, _node(user.get("profile")))
-            for user in self._index("users.json")
-            if (id_ := _name(user, "id"))
-        }
+        self._listed: Final = self._read_users()
+        self._people = {_SLACKBOT.key: _SLACKBOT} | self._listed
         self._channel_names: Final[dict[str, str]] = {}
+        """The public channels by their ids. A post must not reveal the name of a private one."""
 
-    def channels(self) -> list[Channel]:
-        listed, members = [], {}
-        for entry in self._index(_CHANNELS):
-            listed.append(_listing(entry))
-            people = map(self._user, map(str, _list(entry.get("members"))))
-            members[listed[-1].folder] = frozenset(each.key for each in people)
-        private = {_listing(entry).folder for name in _PRIVATE_LISTS for entry in self._index(name)}
-        private |= {each.folder for each in listed if each.is_private}
-        public = {each.folder: each for each in listed if each.name and each.folder not in private}
-        self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(private)
-        self._omissions[Omission.UNLISTED_FOLDERS] = len(self._days.keys() - public.keys() - private)
-        imported_days = []
-        for folder, each in public.items():
-            name = self._namer.channel(each.name)
-            self._channel_names[each.id] = name or each.name
-            imported_days += self._days[folder] if name else []
-        self._namer.identify(self._find_people(imported_days))
-        return [
-            Channel(
-                each.name,
-                self._messages(self._days[folder]),
-                self._topic(each),
-                each.is_archived,
-                members=members[folder],
-                is_for_everybody=each.is_general,
-            )
-            for folder, each in public.items()
-        ]
+    def parts(self) -> Iterator[Part]:
+        """Yield the public channels, and then the private ones, which have no influence on a public post."""
+        listings = self._read_listings()
+        public, private = (
+            [each for each in listings if each.audience is audience]
+            for audience in (_Audience.PUBLIC, _Audience.PRIVATE)
+        )
+        for each in public:
+            self._channel_names[each.id] = self._namer.channel(each.name) or each.name
+        authors = self._find_authors(public)
+        known_in_public = self._people.copy()
+        authors = self._find_authors(private) | authors
+        self._namer.identify(list((self._people | authors).values()))
+        everybody, self._people = self._people, known_in_public
+        yield Part(list(map(self._channel, public)))
+        self._people = everybody
+        members = {
+            id_ for each in listings if not self._namer.skips_channel(each.name) for id_ in each.members
+        }
+        self._omissions[Omission.UNLISTED_MEMBERS] = len(members.difference(everybody, authors))
+        colleagues = self._listed or authors
+        if _USERS not in self._indexes and self._listed:  # An organization has other workspaces too.
+            colleagues = {id_: person for id_, person in colleagues.items() if id_ in members}
+        yield Part(list(map(self._channel, private)), list(colleagues.values()))
+
+    def _read_users(self) -> dict[str, Person]:
+        people, teams = {}, {}
+        for user in self._index(_USERS if _USERS in self._indexes else _ORGANIZATION_USERS):
+            if id_ := _name(user, "id"):
+                people[id_] = _person(id_, user, _node(user.get("profile")))
+                self._omissions.update(() if people[id_].is_inactive else _unimported_details(user))
+                if (team := _name(user, "team_id")) and "enterprise_user" not in user:
+                    teams[id_] = team
+        # The list may include people of other companies, who could read only the channels shared with them.
+        own_team = mode(teams.values()) if teams else ""
+        return people | {
+            id_: attrs.evolve(people[id_], is_guest=True)
+            for id_, team in teams.items()
+            if team != own_team and not people[id_].is_bot
+        }
+
+    def _read_listings(self) -> list[_Listing]:
+        """Return the channels. Of several entries for one folder, the narrowest audience counts."""
+        by_folder: dict[str, _Listing] = {}
+        for file, audience in _LISTS.items():
+            for entry in self._index(file):
+                listing = _listing(entry, audience)
+                other = by_folder.get(listing.folder, listing)
+                narrowest = max(listing, other, key=attrgetter("audience"))
+                if other.id != listing.id:  # Two conversations have their messages in one folder.
+                    narrowest = narrowest._replace(members=listing.members & other.members)
+                by_folder[listing.folder] = narrowest
+        direct = {folder for folder, each in by_folder.items() if each.audience is _Audience.DIRECT}
+        channels = {folder: each for folder, each in by_folder.items() if each.name and folder not in direct}
+        self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(direct)
+        self._omissions[Omission.UNLISTED_FOLDERS] = len(self._days.keys() - channels.keys() - direct)
+        self._omissions[Omission.CANVASES] = sum(1 for _ in self._index(_CANVASES))
+        return list(channels.values())
+
+    def _channel(self, listing: _Listing) -> Channel:
+        return Channel(
+            listing.name,
+            self._messages(self._days[listing.folder]),
+            self._topic(listing),
+            listing.is_archived,
+            members=listing.members,
+            is_for_everybody=listing.is_general,
+            is_private=listing.audience is _Audience.PRIVATE,
+            creator=listing.creator,
+            pins=listing.pins,
+        )
 
     def _topic(self, channel: _Listing) -> str:
         self._omissions[Omission.DESCRIPTIONS] += bool(channel.topic) and channel.purpose not in channel.topic
@@ -266,15 +368,16 @@ class SlackExport:
                     raise UserError(template, number=number, file=path)
             self._read_bytes += self._archive.sizes[path]
 
-    def _find_people(self, days: list[str]) -> list[Person]:
-        """Return the listed users, and the outsiders and bots that only their messages name."""
-        authors = {}
+    def _find_authors(self, channels: list[_Listing]) -> dict[str, Person]:
+        """Return the authors by their keys, including the outsiders and bots that only their messages name."""
+        imported = (each for each in channels if not self._namer.skips_channel(each.name))
+        authors, days = {}, [path for each in imported for path in self._days[each.folder]]
         for path, key, entry in self._entries(days):
             if key is not None:
                 author = self._author(entry)
                 authors[author.key] = author
                 check_listed(len(authors), path)
-        return list((self._people | authors).values())
+        return authors
 
     def _messages(self, days: list[str]) -> Iterator[Message]:
         for path, key, entry in self._entries(days):
@@ -291,7 +394,6 @@ class SlackExport:
         entry = self._without_link_previews(entry)
         lines, files = [self._body(entry)], []
         self._omissions[Omission.UNKNOWN_CONTENT] += loses_content(entry, lines[0], self._convert)
-        self._omissions[Omission.PINS] += bool(entry.get("pinned_to"))
         shared = [entry["file"]] if "file" in entry and entry.get("subtype") != "file_comment" else []
         for file in map(_node, _list(entry.get("files")) or shared):
             path = self._uploads.get(_text(file, "id").lower())
@@ -303,10 +405,9 @@ class SlackExport:
                 name, description = _name_and_description(file)
                 files.append((path, name or path.rpartition("/")[2], description))
         text = "\n".join(filter(None, lines))
-        reactions = tuple(self._reactions(entry))
-        return Message(
-            key, author, key / 1e6, text, None if parent == key else parent, tuple(files), reactions
-        )
+        reactions, is_pinned = tuple(self._reactions(entry)), bool(entry.get("pinned_to"))
+        parent = None if parent == key else parent
+        return Message(key, author, key / 1e6, text, parent, tuple(files), reactions, is_pinned)
 
     def _absent_file(self, file: Node, body: str) -> str:
         """Return the name, description and link of a file that the export lacks, unless the body has them."""
@@ -321,16 +422,21 @@ class SlackExport:
         if not id_:
             name = bot or self._user(_name(entry, "bot_id") or "Slack").name
             # A gateway for text messages posts under phone numbers. The first one's time stands for an id.
-            return Person(f"bot:{name}", name, is_inactive=True, seed=str(_microseconds(entry.get("ts"))))
+            seed = str(_microseconds(entry.get("ts")))
+            return Person(f"bot:{name}", name, is_inactive=True, is_bot=True, seed=seed)
         if id_ not in self._people and (bot or "user_profile" in entry):
             profile = _node(entry.get("user_profile"))
-            self._people[id_] = _person(
-                id_, {"name": _text(profile, "name") or bot, "is_bot": not profile and bool(bot)}, profile
-            )
+            self._people[id_] = self._outsider(id_, _text(profile, "name") or bot, profile)
         return self._user(id_)
 
     def _user(self, id_: str) -> Person:
-        return self._people.get(id_) or Person(id_, id_)
+        return self._people.get(id_) or self._outsider(id_, "", {})
+
+    def _outsider(self, id_: str, name: str, profile: Node) -> Person:
+        """Return somebody whom the list of users lacks. A person has written from another workspace."""
+        is_bot = bool(name) and not profile
+        user = {"name": name, "is_bot": is_bot, "is_stranger": bool(self._listed) and not is_bot}
+        return _person(id_, user, profile)
 
     def _without_link_previews(self, entry: Node) -> Node:
         attachments = _list(entry.get("attachments"))

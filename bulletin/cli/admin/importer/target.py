@@ -13,7 +13,6 @@ from bulletin.core.board.settings import TEACHER_QUOTA, USER_QUOTA
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
-from bulletin.core.limits import CHANNEL_MEMBERS_MAX
 from bulletin.core.operations.basics import ListChannels
 from bulletin.core.operations.imports import ImportProgress, ListImports
 from bulletin.core.operations.people_replies import Person
@@ -31,6 +30,8 @@ class Target:
 
     :param channels: the names of its channels.
     :param other_names: the titles of channels and the names of webhooks, which new names must avoid too.
+    :param own: the accounts that an earlier run has created for the plan's authors.
+    :param kept: the channels that an earlier version has imported from this export, with other formatting.
     """
 
     settings: Mapping[str, Any]
@@ -38,17 +39,28 @@ class Target:
     channels: frozenset[str]
     other_names: frozenset[str]
     progress: ImportProgress = _NO_PROGRESS
+    own: frozenset[str] = frozenset()
+    kept: frozenset[str] = frozenset()
+
+    @property
+    def is_upgraded(self) -> bool:
+        """Whether the board takes pins, titles, and members together with their channel."""
+        return self.progress.level >= 27
+
+    @property
+    def has_profiles(self) -> bool:
+        return self.is_upgraded and self.progress.has_profiles
 
     def posts_done(self, channel: PlannedChannel) -> int | None:
         """Return how many posts an earlier run of the same import has written, or None if it has not created the channel."""
         is_begun = self.progress.sources.get(channel.name) == channel.source
-        return self.progress.posts[channel.name] if is_begun else None
+        return self.progress.posts[channel.name] if is_begun or channel.name in self.kept else None
 
     def is_finished(self, channel: PlannedChannel) -> bool:
         return self.posts_done(channel) == channel.posts
 
     def new_authors(self, plan: Plan) -> list[Author]:
-        known = {*self.people, *self.progress.erased}
+        known = {*self.people, *self.own, *self.progress.erased}  # A webhook hides the bot with its name.
         return [author for author in plan.authors.values() if author.name not in known]
 
     def erased_authors(self, plan: Plan) -> set[str]:
@@ -74,27 +86,28 @@ class Target:
 
     def inactive_names(self, plan: Plan) -> set[str]:
         """Return this import's unclaimed accounts for bots and deactivated users. They are removed."""
-        others = self.people.keys() - self.progress.users
-        authors = self.unclaimed_authors(plan)
-        return {each.name for each in authors if all(person.is_inactive for person in each.people)} - others
+        others = self.people.keys() - self.own
+        return {each.name for each in self.unclaimed_authors(plan) if each.is_inactive} - others
 
     def locked_authors(self, plan: Plan) -> list[Author]:
         """Return the authors who need a reset link."""
         inactive = self.inactive_names(plan)
-        return [author for author in self.unclaimed_authors(plan) if author.name not in inactive]
+        return [each for each in self.unclaimed_authors(plan) if not (each.name in inactive or each.has_left)]
 
     def can_be_member(self, name: str) -> bool:
         """Return whether an author can get a role. New authors can, since they are locked by a password."""
         person = self.people.get(name)
-        return person is None or (person.has_password and not person.is_removed)
+        if person is None:
+            return name not in self.own and name not in self.progress.erased
+        return person.has_password and not person.is_removed
 
     def is_guest(self, author: Author) -> bool:
         person = self.people.get(author.name)
         return author.is_guest if person is None else person.is_guest
 
-    def fills_existing(self, plan: Plan, channel: PlannedChannel) -> bool:
+    def fills_existing(self, channel: PlannedChannel) -> bool:
         """Return whether a channel's history goes into the board's unused first channel."""
-        return channel.name == self.progress.unused and not plan.is_private
+        return channel.name == self.progress.unused and not channel.is_private
 
     def taken_channels(self, plan: Plan) -> list[PlannedChannel]:
         names = (*self.channels, *self.people, *self.other_names)
@@ -103,7 +116,7 @@ class Target:
             channel
             for channel in plan.channels
             if self.posts_done(channel) is None
-            and not self.fills_existing(plan, channel)
+            and not self.fills_existing(channel)
             and (channel.name.casefold() in folded or skeleton(channel.name) in skeletons)
         ]
 
@@ -116,7 +129,7 @@ class Target:
         channels = self.channels | {channel.name for channel in plan.channels}
         shown = filter(None, (person.display_name for person in self.people.values()))
         skeletons = set(map(skeleton, (*channels, *self.people, *shown, *self.other_names)))
-        own = set(self.progress.users) | (plan.namer.mapped & self.people.keys())
+        own = self.own | (plan.namer.mapped & self.people.keys())
         return [
             (author, {name} if name in self.people else owners.get(search_form(name), set()))
             for name, author in plan.authors.items()
@@ -139,25 +152,56 @@ class Target:
                 raise UserError(template, name=author.name, size=size, quota=quota, command=limits_command)
 
 
-def check_member_limit(plan: Plan) -> None:
-    """Refuse a private channel with more authors than it can have members."""
-    for channel in plan.channels:
-        if plan.is_private and len(channel.authors) > CHANNEL_MEMBERS_MAX:
-            template = N_(
-                "{channel} has more authors than the {most} members that a private channel can have."
-            )
-            raise UserError(template, channel=channel.name, most=CHANNEL_MEMBERS_MAX)
-
-
 async def fetch_target(admin: Admin) -> Target:
     people = {person.name: person for person in await admin.board.people()}
-    channels = await admin.board.ask(ListChannels(_LEVEL))
+    pages = [await admin.board.ask(ListChannels(_LEVEL))]
+    while pages[-1].more:
+        pages.append(await admin.board.ask(ListChannels(_LEVEL, pages[-1].names[-1])))
+    channels = frozenset(name for page in pages for name in page.names)
+    titles = (title for page in pages for title in page.titles.values())
     webhooks = await admin.board.ask(ListWebhooks(_LEVEL))
-    other_names = frozenset({*channels.titles.values(), *(webhook.name for webhook in webhooks.webhooks)})
-    return Target(await admin.board.settings(mine=True), people, frozenset(channels.names), other_names)
+    other_names = frozenset({*titles, *(webhook.name for webhook in webhooks.webhooks)})
+    return Target(await admin.board.settings(mine=True), people, channels, other_names)
 
 
 async def with_progress(admin: Admin, target: Target, plan: Plan) -> Target:
     """Add what earlier imports have written. That needs the plan, which in turn needs the rest of the target."""
     progress = await admin.board.ask(ListImports(_LEVEL, plan.export))
-    return attrs.evolve(target, progress=progress)
+    marks = dict.fromkeys(progress.users, plan.export) | progress.marks
+    own = {name for name, author in plan.authors.items() if marks.get(name) == plan.mark(author)}
+    # In version 2, an account's mark named only the export, and not the person.
+    participants = set().union(*(channel.participants for channel in plan.channels))
+    vague = participants.intersection(progress.users) - own
+    kept = _reformatted_channels(plan, target, progress) if vague else frozenset()
+    target = attrs.evolve(target, progress=progress, kept=kept)
+    return attrs.evolve(target, own=frozenset(own | (vague - _unproven_readers(plan, target))))
+
+
+def _reformatted_channels(plan: Plan, target: Target, progress: ImportProgress) -> frozenset[str]:
+    """Return the imported channels whose digest differs, though they have all posts, authors and their privacy."""
+    accounts, private = {*target.people, *progress.erased}, set(progress.private)
+    return frozenset(
+        channel.name
+        for channel in plan.channels
+        if progress.posts.get(channel.name) == channel.posts
+        and progress.sources[channel.name] != channel.source
+        and channel.participants <= accounts
+        and (channel.name in private or not channel.is_private)
+    )
+
+
+def _unproven_readers(plan: Plan, target: Target) -> set[str]:
+    """Return the people of the new private channels, except those whose accounts a begun channel confirms.
+
+    A channel's digest covers the name of each post's author. Without that, an earlier file of names may have given
+    the name to somebody else.
+    """
+    proven: set[str] = set()
+    readers: set[str] = set()
+    for channel in plan.channels:
+        if target.progress.sources.get(channel.name) == channel.source:
+            proven |= channel.participants
+        if channel.is_private and not (target.posts_done(channel) or target.is_finished(channel)):
+            members = (plan.by_key[key][1].name for key in channel.members if key in plan.by_key)
+            readers.update(channel.participants, members)
+    return readers - proven

@@ -32,6 +32,7 @@ from bulletin.cli.admin.importer.whatsapp_dates import (
     possible_orders,
     without_marks,
 )
+from bulletin.cli.admin.importer.whatsapp_members import ChatMembers
 from bulletin.cli.admin.importer.whatsapp_people import ChatPeople, identity, without_card_numbers
 from bulletin.cli.archive import Archive, check_listed
 from bulletin.client.outgoing_files import decode_file_name
@@ -142,6 +143,9 @@ class WhatsAppChat:
         self._archive: Final = archive
         self._path: Final = path
         self._people: Final[dict[str, Person]] = {}
+        self._by_identity: Final[dict[str, Person]] = {}
+        self.members: Final = ChatMembers(self._by_identity)
+        """Complete after `date_orders`."""
         folder = path[: path.rfind("/") + 1]
         # Anybody in the chat can name a file. WhatsApp writes neither subfolders nor hidden files, so these are not its own.
         self._files: Final = {
@@ -185,14 +189,17 @@ class WhatsAppChat:
         return possible_orders(self._survey(progress), today, chosen)
 
     def _survey(self, progress: Callable[[int, int], object]) -> Iterator[tuple[int, Stamp, bool]]:
-        """Yield each entry's line and stamp, and whether it is a message. Collect the authors on the way."""
-        known: dict[str, Person] = {}
+        """Yield each entry's line and stamp, and whether it is a message. Collect the people on the way."""
         for entry in self._entries(progress):
             name, is_message = entry.author, not _is_notice(entry)
             if is_message and name not in self._people:
                 person = Person(name, name, is_unnamed=name in phrases.EXPORTER_NAMES)
-                self._people[name] = known.setdefault(identity(name), person)
+                self._people[name] = self._by_identity.setdefault(identity(name), person)
                 check_listed(len(self._people), self._path)
+            if is_message:
+                self.members.note_message(self._people[name])
+            else:
+                self.members.note_notice(entry.lines[0], name)
             yield entry.line, entry.stamp, is_message
 
     def messages(

@@ -44,6 +44,26 @@ GROUP_EVENT: Final = re.compile(
 )
 """Matches a notice up to a colon. It takes a verb and a noun: a contact's name may have either."""
 
+DEPARTURE: Final = re.compile(
+    r"(.+)\s(?:left|was\sremoved|saiu|foi\sremovid[oa](?:\(a\))?|salió)(?:\s(?:the|do|del)\s(?:group|grupo))?"
+    r"|.*\b(?:removed|removeu|eliminó\sa|[Ee]liminaste\sa|quitó\sa|ha\srimosso|a\sretiré)\s(.+?)"
+    r"(?:\s(?:from\sthe|do|del)\s(?:group|grupo))?"
+    r"|(Saliste|Saiu)(?:\s(?:del|do)\sgrupo)?|.+\s(te|o)\s(?:eliminó|removeu)"
+    r"|(.+)\s(?:hat\sdie\sGruppe\sverlassen|a\squitté\sle\sgroupe|est\sparti(?:\(e\)|e)?|ha\sabbandonato)"
+    r"|.+\sha(?:s)?t\s(.+)\sentfernt"
+)
+"""Matches a notice that people have left or were removed. Its last group has their names."""
+
+ARRIVAL: Final = re.compile(
+    r"(.+?)\s(?:joined|was\sadded|entrou|foi\sadicionad[oa]|se\sunió)\b.*"
+    r"|.*\b(?:added|adicionou|añadió\sa|[Aa]ñadiste\sa|agregó\sa)\s(.+)"
+    r"|.+\s(te)\s(?:añadió|agregó)|(Te)\suniste\b.*"
+)
+"""Like `DEPARTURE`, for people who have joined or were added."""
+
+EXPORTER_PRONOUNS: Final = frozenset({"you", "você", "tú", "tu", "te", "o", "saliste", "saiu"})
+"""What stands for the person who exported the chat in those notices, in lowercase."""
+
 FORWARDED: Final = re.compile(
     r"\[(?:Forwarded|Encaminhad[ao]|Reenviado)(?:\smany\stimes|\scom\sfrequência|\smuchas\sveces)?\]"
 )

@@ -8,16 +8,18 @@ from typing import Final
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import BATCH_BYTES_MAX, BATCH_REQUESTS_MAX, Timed, send_batch
 from bulletin.cli.admin.importer.plan import Plan, PlannedChannel
+from bulletin.cli.admin.importer.rosters import Roster, Rosters
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import describe_refusal
 from bulletin.core.board.content.attachments import piece_count
-from bulletin.core.board.settings import BANNED, DISPLAY_NAME, FOR_EVERYBODY, JOINING, MEMBER, ROLE
+from bulletin.core.board.settings import BANNED, DISPLAY_NAME, FOR_EVERYBODY, JOINING, MEMBER, OWNER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.operations.files import UNKNOWN_TYPE, Attachment, Upload
 from bulletin.core.operations.imports import ImportChannel, ImportPost, ImportUser
 from bulletin.core.operations.replies import Result
 from bulletin.core.operations.settings import SetSetting
+from bulletin.core.operations.spaces import ROLES_PER_REQUEST_MAX
 from bulletin.core.operations.table import OPERATOR, Write
 from bulletin.core.server.auth.passwords import SALT_BYTES, SCRYPT, verifier_of
 from bulletin.i18n import UserError
@@ -31,15 +33,20 @@ class Writer:
     """
 
     def __init__(
-        self, admin: Admin, plan: Plan, target: Target, progress: Callable[[int, int], object]
+        self,
+        admin: Admin,
+        plan: Plan,
+        target: Target,
+        rosters: Rosters,
+        progress: Callable[[int, int], object],
     ) -> None:
         self._admin: Final = admin
         self._plan: Final = plan
         self._target: Final = target
+        self._rosters: Final = rosters
         self._progress: Final = progress
         self._total: Final = sum(channel.posts for channel in plan.channels)
         self._done = sum(target.posts_done(channel) or 0 for channel in plan.channels)
-        self._inactive: Final = target.inactive_names(plan)
         self.written = 0
         """The number of posts that this run has written."""
 
@@ -53,9 +60,10 @@ class Writer:
         await self.require(
             ImportUser(
                 author.name,
-                plan.export,
+                plan.mark(author),
                 verifier_of(SCRYPT + token_bytes(SALT_BYTES), token_bytes(32)),
                 author.is_guest,
+                author.title if target.has_profiles else "",
             )
             for author in target.new_authors(plan)
         )
@@ -69,28 +77,23 @@ class Writer:
             ),
             tolerated=Code.NAME_IN_USE,
         )
-        if not all(map(target.is_finished, plan.channels)):  # Afterwards, somebody may have been restored.
-            await self.require(
-                SetSetting(OPERATOR, BANNED, which=name, value=True) for name in sorted(self._inactive)
-            )
+        # Those in a begun channel were removed by an earlier run, and may have been restored since.
+        begun = (each.participants for each in plan.channels if target.posts_done(each) is not None)
+        inactive = target.inactive_names(plan).difference(*begun)
+        await self.require(SetSetting(OPERATOR, BANNED, which=name, value=True) for name in sorted(inactive))
 
     async def _write_channel(self, channel: PlannedChannel) -> None:
-        name, is_private, done = channel.name, self._plan.is_private, self._target.posts_done(channel)
-        if done is None:
-            create = ImportChannel(
-                OPERATOR, name, channel.source, channel.posts, channel.topic, is_private, channel.is_archived
-            )
-            await self.require([create])
-        # A channel without posts is finished once it exists. Enrolling again would readmit those who have left it.
-        if not (done or self._target.is_finished(channel)):
-            await self._enrol(channel)
+        name, done = channel.name, self._target.posts_done(channel)
+        if name in self._rosters.by_channel:
+            await self._create_channel(channel, self._rosters.by_channel[name])
+        pins = channel.pins if self._target.is_upgraded else ()
         batch: list[Timed] = []
         length = 0
         for number, reply, post in self._plan.spool.posts(name, done or 0):
             files = tuple([await self._upload(post.author, *file) for file in post.files])
             reactions = tuple((emoji, tuple(users)) for emoji, users in post.reactions.items())
             request = ImportPost(
-                post.author, name, channel.source, number, post.text, reply, files, reactions
+                post.author, name, channel.source, number, post.text, reply, files, reactions, number in pins
             )
             batch.append((request, post.time))
             length += len(post.text)
@@ -104,35 +107,31 @@ class Writer:
                 await self._send_posts(batch)
                 batch, length = [], 0
 
-    async def _enrol(self, channel: PlannedChannel) -> None:
-        users = channel.authors if self._plan.is_private else self._guests_in(channel)
-        if self._target.settings.get(JOINING) and not self._plan.is_private:
-            if channel.is_for_everybody:
-                await self.require([SetSetting(OPERATOR, FOR_EVERYBODY, channel.name, value=True)])
-            else:
-                users = users | self._members_in(channel)
+    async def _create_channel(self, channel: PlannedChannel, roster: Roster) -> None:
+        """Create a channel and give it its roles, unless an earlier run has.
+
+        The command that creates it has the first roles. So no interruption can lose them, and no later run
+        readmits somebody who was removed meanwhile.
+        """
+        name, target = channel.name, self._target
+        owner, first = (
+            (roster.owner, roster.members[:ROLES_PER_REQUEST_MAX]) if target.is_upgraded else ("", [])
+        )
+        if target.posts_done(channel) is None:
+            create = ImportChannel(
+                OPERATOR, name, channel.source, channel.posts, channel.topic,
+                channel.is_private, channel.is_archived, owner, tuple(first),
+            )  # fmt: skip
+            await self.require([create])
+        if channel.is_for_everybody and target.settings.get(JOINING) and not channel.is_private:
+            await self.require([SetSetting(OPERATOR, FOR_EVERYBODY, name, value=True)])
         # The board's first channel already has an owner, who may be one of these.
         await self.require(
-            SetSetting(OPERATOR, ROLE, channel.name, user, MEMBER, only_higher=True)
-            for user in filter(self._target.can_be_member, sorted(users - self._inactive))
+            SetSetting(
+                OPERATOR, ROLE, name, user, OWNER if user == roster.owner else MEMBER, only_higher=True
+            )
+            for user in roster.members[len(first) :]
         )
-
-    def _guests_in(self, channel: PlannedChannel) -> set[str]:
-        """Return the imported guests who were members of a channel. Having once written there is not enough."""
-        return {
-            author.name
-            for author in self._target.unclaimed_authors(self._plan)
-            if any(person.is_guest and person.key in channel.members for person in author.people)
-        }
-
-    def _members_in(self, channel: PlannedChannel) -> set[str]:
-        """Return the authors who had joined a channel, except guests, to whom a role would give access."""
-        return {
-            author.name
-            for author in self._plan.authors.values()
-            if any(person.key in channel.members for person in author.people)
-            and not self._target.is_guest(author)
-        }
 
     async def _send_posts(self, batch: Sequence[Timed]) -> None:
         while batch:

@@ -7,6 +7,7 @@ The posts of a channel are numbered from 1. A number that was applied before cha
 is refused. Posts can therefore be pipelined, and sent again at any later time, without duplicates or reordering.
 """
 
+from collections.abc import Sequence
 from typing import Any, Final
 
 import attrs
@@ -19,7 +20,10 @@ from bulletin.core.board.command_rules import BOARD, Access, CommandRule, operat
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.content.reactions import StoredReaction
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.marks import PINS_MAX
 from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_new_post
+from bulletin.core.board.handlers.roles import assign_role
+from bulletin.core.board.handlers.spaces import member_error
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.setting_values import ImportedChannel, ImportedUser, StoredProfile
 from bulletin.core.board.settings import (
@@ -28,7 +32,10 @@ from bulletin.core.board.settings import (
     IMPORTED_CHANNEL,
     IMPORTED_USER,
     IMPORTING,
+    MEMBER,
+    OWNER,
     PASSWORD,
+    PINNED,
     PRIVATE,
     PROFILE,
     REACTION,
@@ -103,13 +110,18 @@ IMPORT_USER: Final = CommandRule(
 
 @value
 class NewChannel(Payload):
-    """The payload of a command that creates a channel for ``total`` imported posts."""
+    """The payload of a command that creates a channel for ``total`` imported posts.
+
+    :param members: those who get a role, unless their accounts can't have one. ``owner`` is among them, or empty.
+    """
 
     source: str
     total: int
     topic: str
     is_private: bool
     is_archived: bool
+    owner: str = ""
+    members: Sequence[str] = ()
 
 
 def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewChannel) -> None:
@@ -123,6 +135,9 @@ def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewC
         new.is_private or channel != unused_first_channel(board, actor.revision)
     ):
         raise Refusal(Code.NAME_IN_USE, "canal")
+    members = [user for user in new.members if not member_error(board, user, MEMBER)]
+    if members:
+        item_usage(settings).check("membros", len(members))
     board.create_stream(StreamKind.CHANNEL, channel, actor.position)
     imported = ImportedChannel(new.source, board.last_seq(channel), new.total)
     settings.set(IMPORTED_CHANNEL, channel, "", imported)
@@ -134,6 +149,11 @@ def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewC
         settings.set(PRIVATE, channel, "", True)
     if new.is_archived:
         settings.set(ARCHIVED, channel, "", True)
+    for user in members:
+        if user == new.owner or not settings.roles.role_in(
+            channel, user
+        ):  # The first channel may have roles.
+            assign_role(board, actor, channel, user, OWNER if user == new.owner else MEMBER)
     audit(settings, actor, IMPORTED_CHANNEL, channel, "", True)
 
 
@@ -158,6 +178,7 @@ class NewPost(Payload):
     reply: int = 0
     files: tuple[list[Any], ...] | list[list[Any]] = ()
     reactions: tuple[Any, ...] | list[Any] = ()
+    is_pinned: bool = False
 
 
 def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost) -> Post | None:
@@ -188,6 +209,8 @@ def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost
     # A reaction's value only orders it. Negative numbers keep this order, before the clocks of later ones.
     for place, reaction in enumerate(reactions, -len(reactions)):
         settings.set(REACTION, post_key(channel, post.seq), reaction.which, place)
+    if new.is_pinned and len(settings.get_all(PINNED, channel)) < PINS_MAX:
+        settings.set(PINNED, channel, str(post.seq), actor.clock)
     settings.set(IMPORTING, channel, "", new.number if new.number < imported.total else None)
     return post
 

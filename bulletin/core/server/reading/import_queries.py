@@ -1,8 +1,9 @@
 """Resolves the query in :mod:`bulletin.core.operations.imports`."""
 
+from bulletin.core.board.access.profiles import has_profiles
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.imports import imported_count, unused_first_channel
-from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER
+from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER, PRIVATE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.operations.imports import ImportProgress, ListImports
 from bulletin.core.server.reading.read_access import Askers, resolves
@@ -21,4 +22,8 @@ def _list_imports(board: StateMachine, _request: Request, query: ListImports) ->
         tuple(filter(settings.users.is_unclaimed, users)),
         tuple(settings.get_all(ERASED)),
         unused_first_channel(board, REVISION_OF_LEVEL[board.level]) or "",
+        {name: user.source for name, user in users.items() if user.source.startswith(f"{query.source}-")},
+        tuple(name for name in channels if settings.get(PRIVATE, name)),
+        board.level,
+        has_profiles(settings),
     )

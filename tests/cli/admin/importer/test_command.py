@@ -17,7 +17,7 @@ import apsw
 
 from bulletin.cli import archive, foreground_job
 from bulletin.cli.admin import control_client
-from bulletin.cli.admin.importer import json_list, names as naming, plan, target
+from bulletin.cli.admin.importer import json_list, names as naming, plan, rosters
 from bulletin.cli.admin.importer.model import Person
 from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
@@ -289,7 +289,7 @@ class NameTests(ImportCase):
         export = self.zip(workspace(said(0, "a", "U2"), said(1, "<@U2> b", **reply), said(2, "c", **reply)))
         self.imports(export, "--names", self.write("names.txt", "edu = -"))
         self.assertEqual(self.lines(), ["dora.lima: @[…] b", "dora.lima: c"])
-        self.assertEqual(self.omitted(), {"skipped_messages": 1, "thread_links": 1})
+        self.assertEqual(self.omitted(), {"skipped_messages": 1, "thread_links": 1, "people": 1})
         self.assertEqual(self.done("users")["users"], ["ana", "bia", "caio", AWKWARD_USER, "dora.lima"])
 
     def test_author_of_another_export_is_not_merged_unasked(self):
@@ -352,7 +352,7 @@ class NameTests(ImportCase):
         self.assert_refused("Line 2", self.chat("Dora"), "--names", self.write("names.txt", "# quem\nDora\n"))
 
     def test_private_channel_has_a_member_limit(self):
-        self.patch(target, "CHANNEL_MEMBERS_MAX", 3)
+        self.patch(rosters, "CHANNEL_MEMBERS_MAX", 3)
         self.assert_refused("3 members", self.chat("Dora", "Edu", "Rui", "Tito"), "--private")
         self.imports(self.chat("Dora", "Edu", "Rui"), "--private")
 
@@ -392,7 +392,7 @@ class RefusalTests(ImportCase):
     def test_export_that_leaves_nothing_or_too_much_to_choose_is_refused(self):
         export = self.zip(workspace(said(0, "oi")))
         self.assert_refused("every channel", export, "--names", self.write("names.txt", "#turma = -"))
-        self.assert_refused("no public channel", self.zip({"users.json": USERS, "channels.json": []}))
+        self.assert_refused("no channel", self.zip({"users.json": USERS, "channels.json": []}))
         channels = [{"id": "C1", "name": "turma"}, {"id": "C2", "name": "outra"}]
         two = self.zip(workspace(said(0, "oi")) | {"channels.json": channels})
         self.assert_refused("--names", two, "--channel", "nova")

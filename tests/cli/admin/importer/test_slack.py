@@ -206,7 +206,7 @@ class SlackTests(ImportCase):
             said(4, "oi", pinned_to=["C1"], blocks=[{"type": "divider"}], client_msg_id="a-1"),
         )
         self.imports(self.zip(files | {"canvases.json": [{"title": "Plano"}], "__uploads/F9/a.pdf": b"pdf"}))
-        self.assertEqual(self.omitted(), {"unknown_content": 4, "pins": 1, "unnamed_files": 2})
+        self.assertEqual(self.omitted(), {"unknown_content": 4, "canvases": 1, "unnamed_files": 1})
 
     def test_only_blocks_that_show_something_count_as_lost(self):
         for block, lost in (
@@ -261,21 +261,20 @@ class SlackTests(ImportCase):
             self.omitted(), {"notices": 2, "empty_messages": 1, "reactions": 1, "thread_links": 1}
         )
 
-    def test_private_conversations_are_left_out_and_counted(self):
+    def test_direct_conversations_and_unlisted_folders_are_left_out_and_counted(self):
         files = workspace(said(0, "oi"))
         files["channels.json"] += [
-            {"id": "C2", "name": "chefia", "is_private": True},
+            {"id": "C2", "name": "trio", "is_mpim": True},
             {"id": "C3", "name": "vazio"},
         ]
-        files |= {"groups.json": [{"name": "notas"}], "dms.json": [{"id": "D1"}]}
+        files |= {"mpims.json": [{"name": "notas"}], "dms.json": [{"id": "D1"}]}
         files |= {
-            f"{name}/2023-11-14.json": [said(0, "segredo", "U2")]
-            for name in ("chefia", "notas", "D1", "outro")
+            f"{name}/2023-11-14.json": [said(0, "segredo", "U9")] for name in ("trio", "notas", "D1", "outro")
         }
         self.imports(self.zip(files))
         self.assertEqual(self.omitted(), {"private_conversations": 3, "unlisted_folders": 1})
         self.assertEqual(self.done("channels")["channels"], ["geral", AWKWARD_CHANNEL, "turma", "vazio"])
-        self.assertNotIn("edu", self.done("users")["users"])
+        self.assertNotIn("U9", self.done("users")["users"])
 
     def test_addresses_of_files_are_never_posted(self):
         address = "https://files.slack.com/files-pri/T1-F1/a.pdf?t=SECRET"
@@ -334,7 +333,9 @@ class SlackTests(ImportCase):
         users = [USERS[0], USERS[1] | {"deleted": True}, {"id": "U3", "name": "app", "is_bot": True}]
         users.append({"id": "U4", "name": "antiga", "deleted": True})
         posts = [said(n, "oi", user) for n, user in enumerate(("U1", "U2", "U3", "U4", "USLACKBOT"))]
-        export = self.zip(workspace(*posts, said(9, "oi", None, username="CI")) | {"users.json": users})
+        files = workspace(*posts, said(9, "oi", None, username="CI")) | {"users.json": users}
+        files["channels.json"][0]["members"] = ["U1", "U2", "U3", "U4"]
+        export = self.zip(files)
         names = self.write("names.txt", "antiga = ana")
         for links in (self.folder / "first.csv", self.folder / "again.csv"):
             self.imports(export, "--private", "--links", links, "--names", names)

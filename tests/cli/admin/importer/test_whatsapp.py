@@ -278,3 +278,63 @@ class DateTests(SynchronousTestCase):
         error = self.assertRaises(UserError, self.orders, "13/01/2023 10:00", "01/13/2023 10:00")
         self.assertEqual(error.values["line"], 2)
         self.assertRaises(UserError, self.orders, "13/01/2023 9:00 foo", "13/01/2023 3:00 bar")
+
+
+class DepartureTests(ImportCase):
+    def chat(self, entries, stamp="25/12/2023 19:02 - "):
+        return self.write("turma.txt", "".join(f"{stamp}{entry}\n" for entry in entries))
+
+    def excluded(self, *entries, **options):
+        self.assertEqual(self.run_import(self.chat(entries, **options), "--dry-run"), 0, self.err)
+        return self.shown("channel")[0]["excluded"]
+
+    def test_author_who_was_removed_keeps_the_posts_but_gets_no_access_and_no_link(self):
+        links = self.folder / "links.csv"
+        chat = self.chat(["Dora: oi", "Gil: tchau", "Dora removed Gil"])
+        self.assertEqual(self.run_import(chat, "--yes", "--links", links, json_output=False), 0)
+        self.assertRegex(self.out, "#turma.*: Gil")
+        self.assertNotIn("Gil", links.read_text())
+        self.assertEqual(self.lines(), ["Dora: oi", "Gil: tchau"])
+        settings = self.done("settings", channel="turma", user="ana", token=self.token("ana"))["settings"]
+        self.assertEqual(settings["papel"].keys(), {"Dora", "ana"})
+
+    def test_notices_of_leaving_and_returning(self):
+        for departure, arrival in (
+            ("Gil left", "Gil joined using this group's invite link"),
+            ("Dora removed Gil", "Dora added Rui, Gil and Lia"),
+            ("You removed ~\u202fGil.", "You added Gil."),
+            ("Gil was removed", "Gil was added"),
+            ("\u200eGil saiu", "Gil entrou usando o link de convite deste grupo"),
+            ("Dora removeu Rui e Gil", "Você adicionou Gil"),
+            ("Gil foi removido(a)", "Gil foi adicionado(a)"),
+            ("Gil salió del grupo.", "Gil se unió usando el enlace de invitación de este grupo"),
+            ("Eliminaste a Gil", "Dora añadió a Rui y Gil"),
+            ("Se eliminó a Gil.", "Gil: voltei"),
+            ("Gil hat die Gruppe verlassen", "Gil: <Media omitted>"),
+        ):
+            self.assertEqual(self.excluded("Dora: oi", "Gil: oi", departure), ["Gil"], departure)
+            self.assertEqual(self.excluded("Dora: oi", "Gil: oi", departure, arrival), [], arrival)
+
+    def test_only_a_notice_about_that_person_counts(self):
+        entries = "Pai e Mãe: oi", "Pai: oi", "Gil: oi", "~ Gil: oi", "Pai: Gil left", "Gil left"
+        self.assertEqual(self.excluded(*entries[:-1], 'Pai changed the subject to "Gil left"'), [])
+        self.assertEqual(self.excluded(*entries[:-1], "Gil removed Pai e Mãe"), ["Pai e Mãe"])
+        self.assertEqual(self.excluded(*entries), ["Gil"])
+
+    def test_iphone_and_phone_numbers(self):
+        entries = (
+            "Turma: \u200eMessages and calls are end-to-end encrypted.",
+            "Dora: oi",
+            "Gil: oi",
+            "+55 11 98765-4321: oi",
+            "Turma: \u200eDora removed \u202a+55\xa011\xa098765\u20114321\u202c",
+            "Gil: \u200eYou left",
+        )
+        self.assertRegex(
+            " ".join(self.excluded(*entries, stamp="[25/12/2023, 19:02:00] ")), r"^Gil contact-\w+$"
+        )
+
+    def test_preview_warns_if_an_unnamed_exporter_has_left(self):
+        for notice in "You left", "Dora removeu você", "Dora te eliminó", "Saliste del grupo":
+            self.assertEqual(self.excluded("Dora: oi", "Gil: oi", notice), [])
+            self.assertIn("whoever exported", self.err)

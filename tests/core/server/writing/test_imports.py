@@ -101,3 +101,14 @@ class ImportTests(PushCase):
         self.refused("sem_permissao", "import_post", number=1, message="oi", **HERE, **self.bia)
         self.post("oi", imported=True, importada=True)
         self.assertNotIn("imported", self.done("history", channel="geral")["messages"][0])
+
+    def test_channel_comes_with_those_members_who_can_have_a_role(self):
+        self.administer("set", setting="banido", which="bia", value=True)
+        members = ["ana", "bia", "caio", "ninguem"]
+        new = {"channel": "chefia", "source": "s", "total": 0, "private": True, "owner": "ana"}
+        self.administer("import_channel", members=members, **new)
+        self.administer("set", setting="banido", which="bia", value=None)
+        self.administer("import_channel", members=members, **new)
+        self.assertEqual(
+            self.done("settings", channel="chefia", **self.ana)["settings"]["papel"], {"ana": "dono"}
+        )

@@ -440,6 +440,8 @@ declare namespace Requests {
     & May<'topico' | 'topic', string>
     & May<'privado' | 'private', boolean>
     & May<'arquivado' | 'archived', boolean>
+    & May<'dono' | 'owner', string>
+    & May<'membros' | 'members', string[]>
     & May<'id', string>;
   type ImportPost =
     & May<'user', string>
@@ -450,6 +452,7 @@ declare namespace Requests {
     & May<'responde' | 'reply', number>
     & May<'arquivos' | 'files', Attachment[]>
     & May<'reacoes' | 'reactions', Record<string, string[]>>
+    & May<'fixada' | 'pinned', boolean>
     & May<'id', string>;
   type ImportUser =
     & May<'user', string>
@@ -1300,6 +1303,14 @@ declare namespace Replies {
     erased?: string[];
     sem_uso?: string;
     unused?: string;
+    marcas?: Record<string, string>;
+    marks?: Record<string, string>;
+    privados?: string[];
+    private?: string[];
+    nivel?: number;
+    level?: number;
+    perfis?: SettingValues['perfis'];
+    profiles?: SettingValues['perfis'];
   }
   interface Later {
     scheduled: ScheduledPost[];
