@@ -69,7 +69,7 @@ async def post_steadily(writer):
 async def join_and_close_board(stack, broker, data, count):
     """Return this many clients with accounts, after making the board invite-only."""
     clients = [
-        await stack.enter_async_context(connect(broker, user=f"user{number}", password=PASSWORD, timeout=60))
+        await stack.enter_async_context(connect(broker, user=f"user{number}", password=PASSWORD))
         for number in range(count)
     ]
     for channel in ("timed", "busy", "calm"):

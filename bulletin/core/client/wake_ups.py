@@ -1,10 +1,17 @@
-"""Asks ``changes`` after a wake-up, and turns the reply into the notices that were not published.
+"""Asks ``changes`` after a wake-up, and turns the reply into the posts and notices that were not published.
 
-A wake-up reaches every subscriber, and most concern somebody else. So a client that learns nothing about its
-streams asks less and less often.
+A wake-up reaches every subscriber at once, so each client answers it with a single request, whose reply has
+the followed streams' posts. Most wake-ups concern somebody else. So a client that learns nothing about its
+streams asks less and less often. So does one whose replies are slow.
+
+A read barrier would double the request's cost, and a new post needs none. The wake-up's number is the post's
+clock, so the client asks the leader for a local read, and checks that the reply has reached that clock.
 """
 
 from collections.abc import Callable, Iterable
+from contextlib import suppress
+from functools import partial
+from itertools import islice
 from math import inf
 from typing import Any, Final
 
@@ -14,19 +21,25 @@ from bulletin.core.client.reader import Reader
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
-from bulletin.core.operations.feed import Changes, ListChanges
+from bulletin.core.operations.feed import FOLLOWED_MAX, Changes, ListChanges
 from bulletin.core.operations.table import ReadLevel
-from bulletin.core.wire.publications import WAKE_UP_NAME, ChangeNotice, Head, Heads, Publication
+from bulletin.core.wire.publications import WAKE_UP_NAME, ChangeNotice, Head, Heads, Publication, read_flat
 
 PAUSE_SECONDS_MIN: Final = 0.15
 PAUSE_SECONDS_MAX: Final = 1.0
 """The range of the time between two requests."""
 
+PAUSE_IN_REPLY_TIMES: Final = 2
+"""The pause is at least this many times the last reply's delay.
+
+A busy board then gets fewer requests, each for more posts.
+"""
+
 
 class WakeUps:
     """Keeps a `Reader` current on restricted streams. Without a token there are none, and it asks nothing.
 
-    :param on_notice: gets each head list and change notice, as if it had been published.
+    :param on_notice: gets each post, head list and change notice, as if it had been published.
     :param on_gap: is called when the board can't tell all that has changed.
     """
 
@@ -41,53 +54,88 @@ class WakeUps:
         self._caller, self._reader, self._now = caller, reader, now
         self._on_notice, self._on_gap = on_notice, on_gap
         self._cursor = ""
+        self._cursor_clock: int | None = None
+        """The board's clock at the cursor, if the board has told it."""
         self._last_wake_up = 0
-        """The number of the latest restricted post. Beacons repeat it."""
-        self._is_due = True  # The first request gets a cursor, so that the first wake-up finds its changes.
+        """The clock of the latest restricted post. Beacons repeat it."""
+        self._announced_clock = 0
+        """The highest clock of a post that is still to be asked for, or 0."""
+        self._needs_barrier = True  # The first request gets a cursor for the first wake-up.
+        """Whether a linearizable request is due, because no post's clock can prove that a reply is recent."""
         self._is_asking = False
         self._asked_at, self._pause = -inf, 0.0
 
     def handle_publication(self, publication: Publication) -> None:
         if isinstance(publication, ChangeNotice):
-            self._is_due |= publication.is_wake_up
+            self._needs_barrier |= publication.is_wake_up
         elif isinstance(publication, Heads):
             for head in publication.heads:
                 if head.stream == WAKE_UP_NAME and head.seq != self._last_wake_up:
-                    self._last_wake_up, self._is_due = head.seq, True
+                    self._last_wake_up = head.seq
+                    self._announced_clock = max(self._announced_clock, head.seq)
         self.tick()
 
     def tick(self) -> None:
         """Send the request that a wake-up has made due, unless the previous one was too recent."""
-        if self._is_asking or not (self._is_due and self._caller.token and self._reader.streams):
+        is_due = self._needs_barrier or self._announced_clock
+        if self._is_asking or not (is_due and self._caller.token and self._reader.streams):
             return
         now = self._now().monotonic
         if now < self._asked_at + self._pause:
             return
         if now > self._asked_at + 2 * PAUSE_SECONDS_MAX:  # the board was quiet
             self._pause = 0.0
-        self._is_due, self._is_asking, self._asked_at = False, True, now
-        request = ListChanges(
-            ReadLevel.LINEARIZABLE, cursor=self._cursor, caches_people=True, unpublished=True
+        self._ask()
+
+    def _ask(self) -> None:
+        announced, self._announced_clock = self._announced_clock, 0
+        # Only a post from after the cursor proves that a server is not behind the cursor.
+        is_local = (
+            self._cursor_clock is not None and announced > self._cursor_clock and not self._needs_barrier
         )
-        self._caller.call(request, self._on_reply)
+        self._needs_barrier, self._is_asking, self._asked_at = False, True, self._now().monotonic
+        channels = (stream.name for stream in self._reader.streams if stream.kind is StreamKind.CHANNEL)
+        request = ListChanges(
+            ReadLevel.LOCAL if is_local else ReadLevel.LINEARIZABLE,
+            cursor=self._cursor,
+            caches_people=True,
+            unpublished=True,
+            followed=tuple(islice(channels, FOLLOWED_MAX)),  # The reader fetches the posts of any others.
+        )
+        on_reply = partial(self._on_local_reply, announced) if is_local else self._on_reply
+        self._caller.call(request, on_reply, is_for_leader=is_local)
+
+    def _on_local_reply(self, announced_clock: int, finished: FinishedCall) -> None:
+        changes = finished.outcome
+        if isinstance(changes, Changes) and (changes.cursor_clock or 0) >= announced_clock:
+            self._on_reply(finished)
+        else:  # The server may be behind, so that even its refusal proves nothing.
+            self._is_asking, self._needs_barrier = False, True
 
     def _on_reply(self, finished: FinishedCall) -> None:
         changes, self._is_asking = finished.outcome, False
         if not isinstance(changes, Changes):
             # The reader reports such failures, when it polls its streams.
-            self._is_due |= not isinstance(changes, Refusal) or changes.retry_after is not None
+            self._needs_barrier |= not isinstance(changes, Refusal) or changes.retry_after is not None
             self._pause = PAUSE_SECONDS_MAX
             return
+        self._cursor_clock = changes.cursor_clock
+        if self._announced_clock <= (changes.cursor_clock or 0):
+            self._announced_clock = 0  # The reply covers the wake-ups that came while it was awaited.
         had_cursor, self._cursor = bool(self._cursor), changes.cursor
         events = [event for delivery in changes.deliveries for event in delivery.events]
         heads, notice = _new_heads(events), _change_notice(events, changes.users[0] or "")
         is_concerned = any(
             Stream(head.kind, head.stream) in self._reader.streams for head in (*heads, *notice.heads)
         )
-        longer = min(PAUSE_SECONDS_MAX, max(PAUSE_SECONDS_MIN, 2 * self._pause))
-        self._pause = PAUSE_SECONDS_MIN if is_concerned else longer
+        for_load = PAUSE_IN_REPLY_TIMES * (self._now().monotonic - self._asked_at)
+        for_others = 0.0 if is_concerned else 2 * self._pause
+        self._pause = min(PAUSE_SECONDS_MAX, max(PAUSE_SECONDS_MIN, for_load, for_others))
         if not notice.is_wake_up:
             self._on_notice(notice)
+        for event in _named(events, "post"):
+            with suppress(Refusal):  # Its head makes the reader fetch a placeholder.
+                self._on_notice(read_flat(event["post"]))
         for head in heads:
             self._reader.note_head(Stream(head.kind, head.stream), head.seq, is_published=False)
         if heads:

@@ -25,18 +25,25 @@ ONLINE_MAX: Final = LISTENERS_MAX
 ONLINE_SECONDS_MAX: Final = 60
 """An announcement counts for this long."""
 
+FOLLOWED_MAX: Final = 200
+"""The maximum number of channels whose new posts a request for unpublished changes can ask for."""
+
 NAME_PREFIX: Final = "@"
 """Marks a listener who has a name instead of a token."""
 
-_LISTENER_LINES: Final = validation.Text(768 * KIB, forbidden=re.compile(r"[\x00-\x09\x0b-\x1f]"))
+_LINES: Final = validation.Text(768 * KIB, forbidden=re.compile(r"[\x00-\x09\x0b-\x1f]"))
 
 
-def _listeners(raw: object, field: str) -> tuple[str, ...]:
-    """Read listeners from the lines of one text. A list of that length would exceed the values of a request."""
-    listeners = tuple(_LISTENER_LINES(raw, field).split("\n"))
-    if len(listeners) > LISTENERS_MAX:
-        raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-    return listeners
+def _lines_field(names: str, most: int) -> Field:
+    """Declare a list that is sent as the lines of one text. A long list would exceed the values of a request."""
+
+    def read(raw: object, field: str) -> tuple[str, ...]:
+        lines = tuple(_LINES(raw, field).split("\n"))
+        if len(lines) > most:
+            raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
+        return lines
+
+    return Field(names, read, (), pack="\n".join)
 
 
 def _users(raw: object, field: str) -> tuple[str | None, ...]:
@@ -77,7 +84,7 @@ class Changes(Reply):
     :param is_complete: false if the request had no cursor, or its changes are no longer known. There are no events then.
     :param online: the users for whom the request's ``online`` has asked.
     :param guests: the positions of the listeners who are guests. They must not be told who is online.
-    :param cursor_clock: for a request with listeners, the board's Lamport clock at the cursor.
+    :param cursor_clock: for a request with ``listeners`` or ``unpublished``, the board's Lamport clock at the cursor.
     """
 
     cursor: Annotated[str, Field("cursor", string, "", always=True)]
@@ -109,12 +116,13 @@ class ListChanges(Query[Changes]):
     :param caches_people: whether the listeners look people up on demand, instead of holding the whole list.
     :param attention: whether the listeners are told which posts are for them, and which notify.
     :param unpublished: whether only what wake-ups stand for is wanted. A channel's new posts are then ``stale``.
+    :param followed: with ``unpublished``, the channels whose new posts are wanted all the same, one on each line.
     :param online: asks who was announced as online in this many seconds, without a publication.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
     cursor: Annotated[str, Field("cursor", validation.name, "")] = ""
-    listeners: Annotated[tuple[str, ...], Field("ouvintes listeners", _listeners, (), pack="\n".join)] = ()
+    listeners: Annotated[tuple[str, ...], _lines_field("ouvintes listeners", LISTENERS_MAX)] = ()
     present: Annotated[int, number_field("presentes present", 0, PRESENT_MAX, 0)] = 0
     only_read: Annotated[bool, Field("so_lido only_read", is_true, default=False)] = False
     reaction_counts: Annotated[bool, Field("contagens_reacoes reaction_counts", is_true, default=False)] = (
@@ -123,6 +131,7 @@ class ListChanges(Query[Changes]):
     caches_people: Annotated[bool, Field("cache_pessoas caches_people", is_true, default=False)] = False
     attention: Annotated[bool, Field("atencao attention", is_true, default=False)] = False
     unpublished: Annotated[bool, Field("nao_publicadas unpublished", is_true, default=False)] = False
+    followed: Annotated[tuple[str, ...], _lines_field("followed", FOLLOWED_MAX)] = ()
     online: Annotated[int, number_field("online", 0, ONLINE_SECONDS_MAX, 0)] = 0
 
     def is_free_without_login(self) -> bool:

@@ -1,9 +1,16 @@
 """The chat follows what publications don't name."""
 
+import attrs
+
+from bulletin.core.board.model import StreamKind
+from bulletin.core.client import wake_ups
 from bulletin.core.client.wake_ups import PAUSE_SECONDS_MAX
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.operations.basics import History
 from bulletin.core.operations.feed import ListChanges
-from bulletin.core.server.feed import query
+from bulletin.core.operations.table import ReadLevel
+from bulletin.core.server.feed import operations, query
+from bulletin.core.wire.publications import WAKE_UP_NAME, Head, write_heads
 from tests.cli.chat.unread_case import UnreadTestCase
 
 
@@ -34,6 +41,11 @@ class WakeUpTestCase(UnreadTestCase):
     def asked(self):
         return sum(isinstance(seen.request, ListChanges) for seen in self.board.seen)
 
+    def reads(self):
+        """Return the class and the level of each request for posts."""
+        requests = (seen.request for seen in self.board.seen)
+        return [(type(each), each.level) for each in requests if isinstance(each, ListChanges | History)]
+
 
 class ClosedBoardTests(WakeUpTestCase):
     policy = "convite"
@@ -43,6 +55,47 @@ class ClosedBoardTests(WakeUpTestCase):
             self.do("message" if "dst" in place else "publish", 0, message=text, **place)
             self.assertEqual(self.texts()[-1:], [text])
             self.pass_time(3)
+
+    def test_post_costs_one_request_without_a_barrier(self):
+        for text, place in (("um", {"channel": "geral"}), ("dois", {"dst": "ana"})):
+            self.do("message" if "dst" in place else "publish", 0.5, message=text, **place)
+        self.assertEqual(self.texts(), ["um", "dois"])
+        self.assertEqual(self.reads(), [(ListChanges, ReadLevel.LOCAL)] * 2)
+
+    def test_reply_from_a_server_that_lacks_the_announced_post_is_followed_by_a_barrier(self):
+        self.board.do("publish", **self.bia, channel="geral", message="oi")
+        later_clock = self.board.posts(**self.bia)[-1]["clock"] + 1000
+        self.sockets.publish(*write_heads([Head(StreamKind.INBOX, WAKE_UP_NAME, later_clock)], 1, 0.0))
+        self.pass_time(3)
+        levels = [level for kind, level in self.reads() if kind is ListChanges]
+        self.assertEqual((self.texts(), levels), (["oi"], [ReadLevel.LOCAL, ReadLevel.LINEARIZABLE]))
+
+    def test_post_arrives_although_a_server_that_is_behind_does_not_know_the_login(self):
+        self.board.refuses = lambda request: (
+            Refusal(Code.NOT_AUTHORIZED)
+            if isinstance(request, ListChanges) and request.level is ReadLevel.LOCAL
+            else None
+        )
+        self.do("publish", 0.5, channel="geral", message="oi")
+        self.assertEqual(self.texts(), ["oi"])
+
+    def test_previous_release_which_sends_neither_posts_nor_its_clock_gets_no_local_reads(self):
+        async def as_before(request, changes, *arguments):
+            reply = await query.list_changes(request, attrs.evolve(changes, followed=()), *arguments)
+            return attrs.evolve(reply, cursor_clock=None)
+
+        self.patch(operations, "list_changes", as_before)
+        self.do("publish", 0.5, channel="geral", message="um")
+        self.board.seen.clear()
+        self.do("publish", 0.5, channel="geral", message="dois")
+        self.assertEqual(self.texts(), ["um", "dois"])
+        self.assertEqual(self.reads(), [(kind, ReadLevel.LINEARIZABLE) for kind in (ListChanges, History)])
+
+    def test_posts_arrive_in_more_channels_than_a_request_can_name(self):
+        self.patch(wake_ups, "FOLLOWED_MAX", 1)
+        for channel in ("geral", "nosso"):
+            self.do("publish", 0.5, channel=channel, message=channel)
+        self.assertEqual(self.texts(), ["geral", "nosso"])
 
     def test_edit_deletion_and_new_name_arrive(self):
         self.do("publish", channel="geral", message="um")

@@ -111,7 +111,8 @@ async def list_changes(
             board.settings.users.has_password(user) or board.settings.policy == OPEN
         ):
             announce(user)
-    reply = partial(Changes, cursor, cursor_clock=board.applied_state().clock if query.listeners else None)
+    clock = board.applied_state().clock if query.listeners or query.unpublished else None
+    reply = partial(Changes, cursor, cursor_clock=clock)
     incomplete = reply(listeners.users, is_complete=False, deliveries=(), guests=listeners.of_guests)
     if since is None or not journal.horizon <= since <= applied:
         return incomplete
@@ -120,12 +121,12 @@ async def list_changes(
     # Only listeners that cache people understand the event of an erasure.
     if len(changes) > REPLY_CHANGES_MAX or (not query.caches_people and erased_users(board, changes)):
         return incomplete
-    posts = _ChangedPosts(board, seconds, stale_channels)
-    # A woken client follows few of its channels, so it reads their posts itself.
-    posts_max = 0 if query.unpublished else inf if query.listeners else OWN_POSTS_MAX
-    if not query.only_read and await posts.read(new_counts, changes, listeners, posts_max):
+    posts = _ChangedPosts(board, seconds, stale_channels, query)
+    if not query.only_read and await posts.read(new_counts, changes, listeners):
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
-        await Read(Query(ReadLevel.LOCAL), trusted=True)
+        # A follower's new posts alone cost no more than a page of the history.
+        if changes or not query.unpublished or query.listeners:
+            await Read(Query(ReadLevel.LOCAL), trusted=True)
         if board.applied_state().applied != applied:
             listeners = Listeners(board.settings, credentials, request.time)
     events = _events(board, changes, posts, listeners, request.time, query)
@@ -162,8 +163,11 @@ def _index_in(cursor: str, journal: Journal) -> int | None:
 class _ChangedPosts:
     """Reads the new and changed posts that any listener may see, within the limits of a reply."""
 
-    def __init__(self, board: StateMachine, seconds: Callable[[], float], stale_channels: list[str]) -> None:
+    def __init__(
+        self, board: StateMachine, seconds: Callable[[], float], stale_channels: list[str], query: ListChanges
+    ) -> None:
         self._board: Final = board
+        self._query: Final = query
         self._seconds: Final = seconds
         self._deadline: Final = seconds() + READ_SECONDS_MAX
         self.new: Final[list[Post]] = []
@@ -180,13 +184,8 @@ class _ChangedPosts:
         """The channels, and the users' private conversations, that have changes that were not read."""
         self._reads = self._bytes = 0
 
-    async def read(
-        self, new_counts: dict[str, int], changes: list[Change], listeners: Listeners, posts_max: float
-    ) -> bool:
-        """Read the posts, and return whether that took any time.
-
-        :param posts_max: the channels whose new posts would exceed this total are reported as stale.
-        """
+    async def read(self, new_counts: dict[str, int], changes: list[Change], listeners: Listeners) -> bool:
+        """Read the posts, and return whether that took any time."""
         board = self._board
         # The heads must be those at the cursor, and they can move during a read.
         ranges = [
@@ -195,23 +194,26 @@ class _ChangedPosts:
             if board.has_channel(name) and listeners.of_channel(name) != ()
         ]
         steps = [
-            (channel, partial(self._read_new, channel, after, count, posts_max))
-            for channel, after, count in ranges
+            (channel, partial(self._read_new, channel, after, count)) for channel, after, count in ranges
         ]
         steps += [
             (change.name, partial(self._read_change, change, listeners))
             for change in changes
             if change.kind in (Kind.MESSAGE, Kind.EDIT)
         ]
+        # A web role reads quotes and summaries once for all pages. Each follower would read them again.
+        with_context = not self._query.followed
         # What is left out costs a request from each page that may see it, so the largest audience comes first.
         ranked = [(self._rank(stream, listeners), step) for stream, step in steps]
         for _, group in groupby(sorted(ranked, key=itemgetter(0), reverse=True), itemgetter(0)):
             new, edited = len(self.new), len(self.edited)
             for _, step in group:
                 await step()
-            await self._read_parents(self.new[new:] + self.edited[edited:])
-        await self._read_questions()
-        await self._read_summaries()
+            if with_context:
+                await self._read_parents(self.new[new:] + self.edited[edited:])
+        if with_context:
+            await self._read_questions()
+            await self._read_summaries()
         return self._reads > 0
 
     def with_replied_to(self) -> Iterator[tuple[Post, str]]:
@@ -237,7 +239,12 @@ class _ChangedPosts:
         audience = listeners.of_channel(stream)
         return len(listeners.users) + 1 if audience is None else len(audience)
 
-    async def _read_new(self, channel: str, after: int, count: int, posts_max: float) -> None:
+    async def _read_new(self, channel: str, after: int, count: int) -> None:
+        query = self._query
+        if query.unpublished:  # A woken client follows few of the channels that it may read.
+            posts_max: float = OWN_POSTS_MAX if channel in query.followed else 0
+        else:
+            posts_max = inf if query.listeners else OWN_POSTS_MAX
         fits = count < COUNTED_POSTS_MAX and len(self.new) + count <= posts_max
         found = await self._read_range(channel, after, count) if fits else []
         self.new.extend(found)

@@ -38,6 +38,12 @@ def _client_of(request: Request) -> str:
     return (request.incoming.header.id or "").rpartition(":")[0]
 
 
+def _lane_of(request: Request) -> object:
+    """Return the request's operation. Woken clients all ask at once, so they don't share a web role's lane."""
+    operation = request.operation
+    return "woken" if isinstance(operation, ListChanges) and operation.unpublished else type(operation)
+
+
 class ReadQueue[T]:
     """A fair queue of reads that knows how many it can serve soon."""
 
@@ -62,7 +68,7 @@ class ReadQueue[T]:
     def add(self, request: Request, read: T) -> None:
         if not self._reads:
             self._busy_ticks = 0
-        self._reads.append(read, type(request.operation), _client_of(request))
+        self._reads.append(read, _lane_of(request), _client_of(request))
 
     def take(self) -> T:
         """Remove and return the read whose turn it is. The queue must not be empty."""

@@ -2,6 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.operations.feed import ListChanges
 from bulletin.core.operations.table import Query, ReadLevel
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server.reading.read_queue import LANE_READS_MIN, WINDOW_TICKS, ReadQueue, WorkerSlots
@@ -45,6 +46,13 @@ class ReadQueueTests(SynchronousTestCase):
         add(queue, 1, 2, user="ana")
         add(queue, 3, user="bia")
         self.assertEqual([queue.take() for _ in range(3)], [1, 3, 2])
+
+    def test_web_roles_poll_does_not_wait_for_all_woken_clients(self):
+        queue = ReadQueue()
+        for number in range(5):
+            queue.add(request(ListChanges(ReadLevel.LOCAL, unpublished=True)), number)
+        queue.add(request(ListChanges(ReadLevel.LOCAL, listeners=("@ana",))), "poll")
+        self.assertEqual([queue.take() for _ in range(3)], [0, "poll", 1])
 
     def test_thread_hangs_only_if_it_has_work_and_finishes_none(self):
         worker = WorkerSlots(4, 3 * TICK_SECONDS)
