@@ -5,7 +5,7 @@ import test from 'node:test';
 
 import { load } from './page.js';
 
-const { blocks, direction, parts, questionBlocks, withCheckboxes, withTick } =
+const { blocks, direction, mergeTick, parts, questionBlocks, withCheckboxes, withTick } =
   await load('model/formatting/checkboxes', 'model/formatting/direction', 'model/formatting/markup', 'model/questions');
 
 const boxes = (text) => withCheckboxes(blocks(text)).filter(({ box }) => box)
@@ -48,4 +48,16 @@ test('the title of a question is no checkbox', () => {
 
 test('a box that is ticked already, or gone, changes nothing', () => {
   for (const index of [0, 2]) assert.equal(tick('- [x] a\n- [ ] b', index), '- [x] a\n- [ ] b');
+});
+
+test('a tick that waited keeps what another device has written', () => {
+  const merge = (newest) => mergeTick('- [ ] a\n- [ ] b', '- [ ] a\n- [x] b', newest);
+  assert.equal(merge('New:\n- [ ] c\n- [ ] b\n- [x] a'), 'New:\n- [ ] c\n- [x] b\n- [x] a');
+  assert.equal(merge('- [x] a\n- [x] b'), '- [x] a\n- [x] b');
+  for (const newest of ['- [ ] a\n- [ ] be', '- [ ] b\n- [ ] b', '']) assert.equal(merge(newest), null, newest);
+});
+
+test('one of two equal items is ticked only in an unchanged post', () => {
+  const [old, ticked] = ['- [ ] a\n- [ ] a', '- [ ] a\n- [x] a'];
+  assert.deepEqual([old, ticked, '- [ ] a'].map((newest) => mergeTick(old, ticked, newest)), [ticked, ticked, null]);
 });

@@ -2,16 +2,19 @@
 // Puts the user's posts and changes into the outbox, and handles the board's answers.
 // An answer may come much later, so each entry names its own conversation.
 
-import { RefusedByProxy, write } from '../../api/ask.js';
+import { Refused, RefusedByProxy, read, write } from '../../api/ask.js';
 import { retryNow } from '../../api/backoff.js';
 import { say } from '../../basics/sentences.js';
 import { joined } from '../../basics/storage.js';
 import { withLines } from '../../model/files.js';
+import { mergeTick } from '../../model/formatting/checkboxes.js';
 import { splitMention, withMention } from '../../model/formatting/mention.js';
 import { isSamePost, targetOf } from '../../model/pending.js';
 import { placeOf } from '../../model/places.js';
+import { place } from '../../model/posts.js';
 import { durationInName } from '../../model/recordings.js';
 import { Outbox, isUploading } from '../../state/writing/outbox.js';
+import { say as sayOfChanges } from './sentences.js';
 
 const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
 const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usuario_inexistente', 'usuario_removido'];
@@ -20,7 +23,7 @@ const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usua
  * @typedef {import('../../state/writing/outbox.js').Entry} Entry
  * @typedef {import('../../state/writing/outbox.js').PostEntry} PostEntry
  * @typedef {import('../../state/writing/edits.js').Edit} Edit
- * @typedef {import('../../api/ask.js').Refused} Refused
+ * @typedef {import('../../state/writing/outbox.js').Tick} Tick
  *
  * @typedef {object} Hooks
  * @property {() => string} boardId
@@ -34,6 +37,22 @@ const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usua
 
 /** @type {(entry: Entry) => string} */
 const conversationOf = (entry) => ('to' in entry ? entry.to : entry.name);
+
+/**
+ * An edit replaces the whole text. A tick that waited offline must not undo what another device has written.
+ * @param {import('../../model/pending.js').Target} target
+ * @param {Tick} tick
+ * @param {string} [ticked]
+ */
+async function newestWithTick({ channel, dst }, tick, ticked = '') {
+  const where = channel ? { channel } : { with: dst };
+  const { messages: [post] } = await read('history', { ...where, since: tick.place - 1, limit: 1 });
+  // A post that is gone is refused by the board. One in an inbox that the user can't read is still theirs to edit.
+  if (!post || place(post) !== tick.place) return ticked;
+  const merged = mergeTick(tick.old, ticked, post.message);
+  if (!merged) throw new Refused({ description: sayOfChanges('tickOutdated') });
+  return merged;
+}
 
 export class Sender {
   /**
@@ -89,7 +108,7 @@ export class Sender {
    * @param {import('../../model/pending.js').PostChange['operation']} operation
    * @param {import('../../model/pending.js').Target} post
    * @param {import('../../model/pending.js').PostChange['fields']} fields
-   * @param {{edit?: Edit, follows?: string, role?: Post['accepted_by'], markedRoot?: number}} [more]
+   * @param {{edit?: Edit, follows?: string, role?: Post['accepted_by'], markedRoot?: number, tick?: Tick}} [more]
    *   An `edit` returns to the composer if the board refuses.
    */
   change(operation, post, fields, more) {
@@ -157,10 +176,11 @@ export class Sender {
   }
 
   /** @param {Entry} entry */
-  #send(entry) {
+  async #send(entry) {
     const [{ id, board }, { user, secret }] = [entry, this.outbox];
     if ('operation' in entry) {
-      const { operation, target, fields } = entry;
+      const { operation, target, fields, tick } = entry;
+      if (tick) fields.message = await newestWithTick(target, tick, fields.message);
       return write(
         operation,
         { user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret }), id },

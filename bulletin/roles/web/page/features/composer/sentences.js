@@ -14,4 +14,5 @@ export const say = sentenceTable({
   crowdSend: 'Notify everybody',
   editCancelled: 'Edit cancelled',
   editEnded: 'Edit finished',
+  tickOutdated: 'The post has changed since you ticked it. Check its list again.',
 });

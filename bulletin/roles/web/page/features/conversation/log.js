@@ -21,7 +21,7 @@ import { hueOf } from '../../model/names/hues.js';
 import { isByGuest } from '../../model/names/guests.js';
 import { isByTeacher } from '../../model/names/teachers.js';
 import { withChanges } from '../../model/pending.js';
-import { isReminder } from '../../model/posts.js';
+import { isReminder, place } from '../../model/posts.js';
 import { acceptanceOf, questionBlocks } from '../../model/questions.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
@@ -417,7 +417,7 @@ function tickBox(post, box, hasTitle, context) {
   const { sender, me } = context;
   const { message: old } = withChanges(post, sender.outbox.changes(), me);
   const message = withTick(old, box, (each) => blocksOf(shownText({ post: { ...post, message: each } }, context), hasTitle));
-  if (message !== old) sender.change('edit', post, { message });
+  if (message !== old) sender.change('edit', post, { message }, { tick: { old, place: place(post) } });
 }
 
 /** `shown`: the post's files or its poll, if they are there. `oldText` and `oldBox`: likewise its text, and its `linkBox`. */
@@ -449,7 +449,8 @@ function content(row, context, shown, oldText, oldBox) {
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.enquete ? [pollOf(post, context, shown)] : []),
     ...words.flatMap((each) => linkBox(each, context, oldBox)),
-    ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
+    // A checklist keeps this line free, or the first tick would move the boxes under the finger.
+    ...(note || tick ? [element('p', { className: 'muted edited' }, note ? say(note) : '')] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
     ...(post && context.linkToReplies(post) ? [replies(post, context)] : []),
     ...(row.kind === 'waiting'

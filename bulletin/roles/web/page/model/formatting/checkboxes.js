@@ -47,3 +47,20 @@ export function withTick(source, { index, isTicked }, blocksOf) {
   }
   return source;
 }
+
+/**
+ * Applies a tick to a post's newest source, which another device may have edited meanwhile.
+ * Returns null if the item was reworded or removed there, or can't be told from another.
+ * @param {string} old The source in which the user ticked.
+ * @param {string} ticked The result of that tick.
+ * @param {string} newest
+ */
+export function mergeTick(old, ticked, newest) {
+  if (newest === old || newest === ticked) return ticked;
+  const [before, after, lines] = [old, ticked, newest].map((source) => source.split('\n'));
+  const at = before.findIndex((line, index) => line !== after[index]);
+  /** @param {string} line */
+  const isItem = (line) => line === before[at] || line === after[at];
+  if ([before, lines].some((each) => each.filter(isItem).length !== 1)) return null;
+  return lines.map((line) => (isItem(line) ? after[at] : line)).join('\n');
+}

@@ -24,8 +24,10 @@ import { Uploads } from './uploads.js';
  * @typedef {{id: string, requestId?: string, time: number, board?: string, mayHaveArrived?: boolean}} Stamp
  * @typedef {NewPost & Stamp} PostEntry
  * @typedef {import('../../model/pending.js').PostChange} PostChange
- * @typedef {PostChange & Stamp & {name: string, edit?: Edit, follows?: string}} ChangeEntry `follows` is
- *   the id of the reply that it was sent with.
+ * @typedef {{old: string, place: number}} Tick Marks an edit that only ticks or clears a checkbox. `old` is
+ *   the post's text before that, and `place` its position in the conversation's history.
+ * @typedef {PostChange & Stamp & {name: string, edit?: Edit, follows?: string, tick?: Tick}} ChangeEntry
+ *   `follows` is the id of the reply that it was sent with.
  * @typedef {import('./edits.js').Edit} Edit
  * @typedef {PostEntry | ChangeEntry} Entry
  */
