@@ -62,8 +62,12 @@ _PINNED: Final = r"(?:is|[eé]|est[aá])[:：]\s*+(?:pinned|fixad[oa]s?)(?!\S)"
 
 _LETTER: Final = r"[^\W\d_]"
 _UNQUOTED: Final = rf"[^\s{QUOTATION_MARKS}]"
-_EXCLUDED_WORD: Final = rf"(?={_LETTER}(?:(?:(?!{_LETTER}){_UNQUOTED})*+{_LETTER}){{2}}){_UNQUOTED}+"
-"""It begins with a letter and has at least three, so that ``-rf``, ``--force`` and ``-5`` exclude nothing."""
+_THREE_LETTERS: Final = rf"(?:(?:(?!{_LETTER}){_UNQUOTED})*+{_LETTER}){{3}}"
+_SYLLABLE: Final = r"[\u0900-\u17ff\u3040-\ud7ff]"
+"""A character of a script such as Chinese, Korean, Hindi or Thai, where many words have only one or two."""
+
+_EXCLUDED_WORD: Final = rf"(?={_LETTER})(?={_THREE_LETTERS}|{_SYLLABLE}){_UNQUOTED}+"
+"""Matches what a hyphen excludes. In ``-rf``, ``--force`` and ``-5``, the hyphen is ordinary text."""
 
 _NEXT_WORD: Final = re.compile(rf"\s+(?!{_PINNED}|-{_KEYWORD}|-{_EXCLUDED_WORD})({_WORD})", re.IGNORECASE)
 
@@ -71,7 +75,7 @@ _TERM: Final = re.compile(
     rf"""(?<!\S)-?(?P<keyword>{_KEYWORD})
         (?:\s*+(?:[@#]?[{QUOTATION_MARKS}](?P<quoted>[^{QUOTATION_MARKS}]*)[{QUOTATION_MARKS}]?|(?P<word>{_WORD})))?
     | (?<!\S)(?:-?(?P<pinned>{_PINNED})|-(?P<excluded>{_EXCLUDED_WORD}))
-    | [{QUOTATION_MARKS}][^{QUOTATION_MARKS}]*[{QUOTATION_MARKS}]""",
+    | (?:(?<!\S)-)?(?P<phrase>[{QUOTATION_MARKS}][^{QUOTATION_MARKS}]*[{QUOTATION_MARKS}])""",
     re.IGNORECASE | re.VERBOSE,
 )
 """Matches a filter, an exclusion, or a phrase in quotation marks, inside which there are neither."""
@@ -93,7 +97,7 @@ def extract_filters(
     text, position = search.text, 0
     while term := _TERM.search(text, position):
         position = term.end()
-        if term[0][0] in QUOTATION_MARKS:
+        if term[0] == term["phrase"]:  # With a hyphen before it, a phrase is reported as a problem.
             continue
         if len(typed) == FILTERS_MAX:
             typed.append(TypedFilter(term[0][:_TYPED_LENGTH_MAX], FilterProblem.TOO_MANY))
@@ -137,6 +141,8 @@ class _FilterParser:
 
     def add(self, term: re.Match[str]) -> tuple[int, str]:
         """Apply a filter or an exclusion, and return where it ends and its problem, if any."""
+        if term["phrase"]:
+            return term.end(), FilterProblem.NOT_EXCLUDABLE
         excludes = term[0].startswith("-")
         if (excludes or term["pinned"]) and REVISION_OF_LEVEL[self._board.level] < Gate.SEARCH_EXCLUDES:
             return term.end(), FilterProblem.UPGRADE_PENDING

@@ -65,6 +65,20 @@ class ExclusionTests(RunbookTestCase):
             self.say(self.ana, text)
             self.assertEqual(self.listed("search", self.bia, text=text)[0], text)
 
+    def test_a_short_word_of_a_syllabic_script_is_left_out(self):
+        for common, unwanted, other in (
+            ("部署", "支付", "测试"),
+            ("배포", "결제", "시험"),
+            ("योजना", "काम", "घर"),
+        ):
+            for word in unwanted, other:
+                self.say(self.ana, f"{common} {word}")
+            self.check({f"{common} -{unwanted}": [f"{common} {other}"]})
+
+    def test_a_hyphen_before_a_quotation_is_reported(self):
+        self.check({'runbook -"a payment"': [PAYMENT]})
+        self.assertEqual(self.problems('runbook -"a payment" -“for” pre-"quoted"'), ["sem_exclusao"] * 2)
+
     def test_a_name_ends_before_an_exclusion(self):
         self.done("channel", **self.ana, channel="geral -payments")
         self.check({"in:geral -payments": [PAYMENT]})

@@ -8,6 +8,7 @@ import { say } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
 import { searchTerms } from '../../model/formatting/highlight.js';
 import { placeOf } from '../../model/places.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { showBeside, uncover } from '../../widgets/panel.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
@@ -19,20 +20,6 @@ const PAGE = 20;
 const FEW = 5; // with fewer exact results, close matches are added
 const CLOSE_MATCHES = 10;
 const OTHER_SPELLINGS = { other_spellings: true, limit: 3 }; // asked for instead, if there are more
-
-/** The sentence for each problem that the board finds with a filter. */
-const PROBLEMS = {
-  sem_nome: 'filterNoName',
-  usuario_inexistente: 'filterNoPerson',
-  canal_inexistente: 'filterNoChannel',
-  ambiguo: 'filterAmbiguous',
-  filtros_demais: 'filterTooMany',
-  data_invalida: 'filterNoDate',
-  conteudo_desconhecido: 'filterNoContent',
-  sem_exclusao: 'filterNotExcludable',
-  atualizacao_pendente: 'filterUpgradePending',
-  outro_canal: 'filterOtherChannel',
-};
 
 export class Search {
   #insist = serialReads(find('search-state'));
@@ -137,12 +124,12 @@ export class Search {
   async #found(results, { more, incomplete, filtros: filters = [] }, problem) {
     Object.assign(this, { results, filters });
     find('search-more').hidden = !more;
-    const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
-    if (incomplete) notes.unshift(sayOfInbox('indexing'));
+    const number = this.asked;
+    const notes = incomplete ? [sayOfInbox('indexing')] : [];
     const isWorthIt = this.query && !problem && !incomplete && searchTerms(this.query.text, filters).length;
     if (isWorthIt) {
       const wanted = results.length < FEW ? { limit: CLOSE_MATCHES } : OTHER_SPELLINGS;
-      const [number, fields] = [this.asked, { ...this.query, ...wanted }];
+      const fields = { ...this.query, ...wanted };
       this.show();
       const page = await this.#search(number, fields, 'close_matches').catch(ignoreRefusal);
       if (number !== this.asked) return;
@@ -152,6 +139,11 @@ export class Search {
       this.closeMatches = page?.messages.filter(isNew) ?? [];
     } else this.closeMatches = [];
     const isEmpty = !results.length && !this.closeMatches.length;
+    if (filters.length) {
+      const module = await orOfferReload(import('./filter-notes.js'));
+      if (number !== this.asked) return;
+      notes.push(...module?.filterNotes(filters, isEmpty) ?? []);
+    }
     if (this.query && isEmpty && !incomplete) notes.unshift(say('nothingFound'));
     const count = new Set([...results, ...this.closeMatches].map(({ clock }) => clock)).size;
     if (count) notes.unshift(resultCount(count, this.query.text, more));
