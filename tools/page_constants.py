@@ -25,6 +25,7 @@ SOURCES = {
     "core.formatting.tables": "COLUMNS_MAX",
     "core.levels": "NEWEST_LEVEL",
     "core.limits": "AWAY_DAYS_MAX FILE_NAME_BYTES_MAX FILES_PER_POST NAME_BYTES_MAX PAGE_POSTS_MAX PIECE_BYTES "
+    "PHOTO_BYTES_MAX "
     "GUEST_NOTICE_SECONDS REQUEST_BYTES_MAX TEACHER_QUOTA_BYTES USER_QUOTA_BYTES",
     "core.operations.people": "SETUP_REMOVALS_MAX",
     "core.operations.read_positions": "POSITIONS_PER_WRITE_MAX",

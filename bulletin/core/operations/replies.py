@@ -295,6 +295,7 @@ class FileRead(Reply):
     """Consecutive pieces of a file, in base64 or, on request, as bytes. ``more`` says whether further pieces follow.
 
     ``board`` changes with a restore, after which the same file id may stand for other contents.
+    ``photo`` says that the file is a profile photo.
     """
 
     name: Annotated[str, Field("nome", _text, english="name")]
@@ -303,6 +304,7 @@ class FileRead(Reply):
     pieces: Annotated[tuple[str | bytes, ...], Field("partes parts", list_of(_piece))]
     more: Annotated[bool, MORE]
     board: Annotated[str, Field("mural board", _text, "")] = ""
+    is_photo: Annotated[bool, Field("photo", FLAG, default=False)] = False
 
 
 @value

@@ -52,6 +52,12 @@ _PLAYER_POLICY: Final = "default-src 'none'; media-src 'self'; sandbox allow-sam
 _PDF_POLICY: Final = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 """``sandbox`` can blank Safari's viewer. With ``nosniff``, HTML that claims to be a PDF still never runs."""
 
+_PHOTO_CACHING: Final = {"Cache-Control": "private, max-age=900", "Vary": "Cookie, Authorization"}
+"""Without this, a screen of profile photos more than doubles the cost of each visit over plain HTTP.
+
+A new photo has a new id, so no page shows a stale one. ``Vary`` withholds the copy after a logout.
+"""
+
 _RANGE: Final = re.compile(r"bytes=(\d*)-(\d*)", re.IGNORECASE)
 
 
@@ -180,7 +186,9 @@ def _negotiate(
     span = _parse_range(header(request, "range") if is_same_file else None, file.size)
     response = _response_head(file, span, wants_viewer=("view", "1") in query_fields(request))
     headers = {**response.headers, "ETag": etag}
-    if is_personal:  # A browser's cache would outlast the logout.
+    if file.is_photo and ("store", "no") not in query_fields(request):
+        headers |= _PHOTO_CACHING
+    elif is_personal:  # A browser's cache would outlast the logout.
         headers["Cache-Control"] = "no-store"
     known = {tag.strip().removeprefix("W/") for tag in (header(request, "if-none-match") or "").split(",")}
     if not known.isdisjoint((etag, "*")):

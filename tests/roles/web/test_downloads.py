@@ -245,6 +245,20 @@ class AddressTests(WebTestCase):
             self.assertEqual(response.status, 200)
             self.assertIn("Cache-Control: no-store", response.head)
 
+    def test_profile_photo_is_stored_briefly_for_its_reader_unless_the_page_objects(self):
+        for setting, value in ("politica", "convite"), ("perfis", "ligados"):
+            self.board.administer("set", setting=setting, value=value)
+        id_ = self.request("/api/files/me.html?user=z%C3%A9", "PUT", b"a face", **self.bearer).json["id"]
+        self.request("/api/set_profile", body={"user": "zé", "photo": id_}, **self.bearer)
+        self.path = f"/api/file/{id_}/photo.jpg"
+        head = self.get("bulletin-user5559=bia").head
+        for line in "Content-Type: image/jpeg", "Cache-Control: private, max-age=900", "Vary: Cookie":
+            self.assertIn(line, head)
+        self.assertIn("Cache-Control: no-store", self.get("bulletin-user5559=bia", "?store=no").head)
+        self.request("/api/set_profile", body={"user": "zé", "remove": ["photo"]}, **self.bearer)
+        refusal = self.get("bulletin-user5559=bia")
+        self.assertEqual((refusal.status, "max-age" in refusal.head), (404, False))
+
     def test_tab_drops_the_name_from_a_released_address(self):
         response = self.get("bulletin-user5559=bia", "?user=z%C3%A9&view=1", **self.TAB)
         self.assertEqual(response.status, 303)

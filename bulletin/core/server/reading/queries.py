@@ -220,7 +220,7 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
     elif stored.stream:
         _check_attachment_readable(board, request, stored)
     if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
-        return FileRead(stored.name, stored.type, stored.size, (), more=False)
+        return FileRead(stored.name, stored.type, stored.size, (), more=False, is_photo=stored.is_photo)
     stream = file_stream_name(download.file)
     return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
 

@@ -288,7 +288,9 @@ class Reads:
             stored = self._board.settings.get(FILE, reading.query.file)
             assert stored is not None
             pieces = tuple(post.message for post in page.posts)  # References, which the request resolves.
-            return FileRead(stored.name, stored.type, stored.size, pieces, page.more)
+            return FileRead(
+                stored.name, stored.type, stored.size, pieces, page.more, is_photo=stored.is_photo
+            )
         if isinstance(reading.query, ListUserPosts | ListLeftPosts):
             return authors_page(self._board, reading.query, page)
         if build_reply := REPLY_BUILDERS.get(type(page)):

@@ -39,6 +39,10 @@ export function write<Name extends keyof Operations, Given extends OnlyFields<Na
   name: Name, fields: Given, options?: { board?: string; keepalive?: boolean },
 ): Promise<Reply<Name, Given>>;
 
+export function writeBytes(
+  name: 'upload', fields: Record<string, string | number>, body: BodyInit, options?: object,
+): Promise<Replies.PieceStored>;
+
 export function insist<Result>(request: () => Promise<Result>): Promise<Result>;
 export function insist<Result>(request: () => Promise<Result>, wanted: () => unknown): Promise<Result | null>;
 

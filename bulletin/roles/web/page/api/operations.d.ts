@@ -1241,6 +1241,7 @@ declare namespace Replies {
     more: boolean;
     mural?: string;
     board?: string;
+    photo?: boolean;
   }
   interface Grant {
     id: string;

@@ -41,6 +41,7 @@ import { startKeyboard } from '../widgets/keyboard.js';
 import { offerLanguages } from '../widgets/languages.js';
 import { startMenu } from '../widgets/menu.js';
 import { startOverlays } from '../widgets/overlays.js';
+import { keepPhotosCurrent } from '../widgets/people/photos.js';
 import { question } from '../widgets/question.js';
 import { Chat } from './chat.js';
 import { isForNewBuild } from './new-build.js';
@@ -152,6 +153,7 @@ async function start() {
   chat = new Chat(user);
   findTeachersIn(chat.board);
   findHandlesIn(chat.board);
+  keepPhotosCurrent(chat.board);
   const refresh = () => chat.loader.reloadLists();
   startProfile(chat.board, refresh);
   offerBots(chat.board);

@@ -39,6 +39,7 @@ export const FILES_PER_POST = 20;
 export const NAME_BYTES_MAX = 64;
 export const PAGE_POSTS_MAX = 500;
 export const PIECE_BYTES = 98304;
+export const PHOTO_BYTES_MAX = 49152;
 export const GUEST_NOTICE_SECONDS = 604800;
 export const REQUEST_BYTES_MAX = 1048576;
 export const TEACHER_QUOTA_BYTES = 17179869184;

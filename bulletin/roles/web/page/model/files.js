@@ -10,7 +10,7 @@ import { recordingLabel } from './recordings.js';
 export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome).replace(/^\.\.?$/, '_')}`; // browsers resolve . and ..
 
 /** @type {(address: string, field: string) => string} */
-const withField = (address, field) => `${address}${address.includes('?') ? '&' : '?'}${field}`;
+export const withField = (address, field) => `${address}${address.includes('?') ? '&' : '?'}${field}`;
 
 export const THUMBNAIL = 128;
 export const PREVIEW = 960;

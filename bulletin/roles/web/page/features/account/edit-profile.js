@@ -11,6 +11,7 @@ import { displayName } from '../../model/names/directory.js';
 import { hasProfiles, isAway, shownProfile } from '../../model/names/profiles.js';
 import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
+import { photoField } from './photo-field.js';
 import { say as sayOfAccount } from './sentences.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
@@ -112,12 +113,13 @@ export function editProfile(board, refresh) {
   const [nameLabel, name] = textField(say('displayName'), displayName(user), user);
   const [aboutLabel, about] = textField(say('about'), before.about, say('aboutHint'));
   const zone = zoneChoice(before.time_zone ?? '');
+  const photo = photoField(user, before.photo ?? '');
   const oldName = name.value;
   question({
     title: sayOfAccount('editProfile'), help: say('profileHelp', { user }), button: sayOfAccount('save'),
-    details: [element('div', { id: 'profile-fields' }, nameLabel, aboutLabel, ...zone.fields)],
+    details: [element('div', { id: 'profile-fields' }, photo.field, nameLabel, aboutLabel, ...zone.fields)],
     async send() {
-      await saveProfile(board, before, { about: tidy(about.value), time_zone: zone.value() });
+      await saveProfile(board, before, { about: tidy(about.value), time_zone: zone.value(), photo: await photo.value() });
       if (name.value === oldName) return;
       await saveDisplayName(user, user, name.value);
       refresh();

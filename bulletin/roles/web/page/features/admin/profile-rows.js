@@ -14,11 +14,12 @@ import { question } from '../../widgets/question.js';
 
 const say = sentenceTable({
   profiles: 'Profiles',
-  isOn: 'People can show a line about themselves, their local time and their absences.',
+  isOn: 'People can show a photo, a line about themselves, their local time and their absences.',
   isOff: 'People show only their names. Any profiles that they wrote earlier are hidden.',
   switchOn: 'Switch on',
   switchOff: 'Switch off',
   profile: 'Profile',
+  photo: 'Photo',
   removeHelp: 'You can remove details, but only this person can write them.',
   remove: 'Remove details',
   removeQuestion: 'Which details do you want to remove?',
@@ -47,8 +48,9 @@ export function profilesRow(admin) {
 }
 
 /** @param {Partial<Replies.Profile>} profile Returns the name and the text of each field that has a value. */
-function detailsOf({ about, time_zone: zone, away_until: end, away_note: note }) {
+function detailsOf({ about, time_zone: zone, away_until: end, away_note: note, photo }) {
   return /** @type {const} */ ([
+    ['photo', photo],
     ['about', about],
     ['time_zone', zone && (localTime(zone) || zone)],
     ['away_until', end && sayOfField('until', { day: lastDay(end) })],
@@ -69,7 +71,8 @@ export function detailsRow(admin, name) {
   const ask = () => {
     const boxes = details.map(([value]) => element('input', { type: 'checkbox', value }));
     const ticks = details.map(([field, text], index) => element('label', { className: 'tick' }, boxes[index],
-      element('span', {}, `${sayOfField(field)}: `, element('bdi', {}, `${text}`))));
+      field === 'photo' ? element('span', {}, say('photo'))
+        : element('span', {}, `${sayOfField(field)}: `, element('bdi', {}, `${text}`))));
     question({
       title: say('removeQuestion'), details: [element('div', { id: 'profile-fields' }, ...ticks)],
       button: say('remove'), isDestructive: true, focusesCancel: true,

@@ -433,7 +433,7 @@ function content(row, context, shown, oldText, oldBox) {
   const note = post?.pending ? { edit: 'editWaiting', delete: 'deleteWaiting' }[post.pending.operation] : post?.edited && 'edited';
   const words = post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes, hasTitle, tick }, oldText)] : [];
   return [
-    avatar(row.author),
+    avatar(row.author, post),
     element('header', {},
       post?.anonymous || row.entry?.isAnonymous ? element('i', { className: 'who' }, name) :
       element('button', { type: 'button', className: 'who', title: row.author, tabIndex: -1, dir: 'auto', 'aria-haspopup': 'dialog', 'data-user': row.author, 'data-bot': Boolean(post?.bot && !post.dono) }, name),

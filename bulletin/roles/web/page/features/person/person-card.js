@@ -71,7 +71,7 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
   const note = element('p', { className: 'muted', role: 'status' });
   const dialog = panel('person-card', '', facts, note);
   if (warning) dialog.append(element('p', { className: 'caution' }, warning));
-  dialog.querySelector('h2')?.append(avatar(user), element('bdi', {}, displayName(user)));
+  dialog.querySelector('h2')?.append(avatar(user, { bot: isWebhook }), element('bdi', {}, displayName(user)));
   showOnce(dialog);
   try {
     // The list leaves out a name that a webhook has taken since.

@@ -5,7 +5,10 @@ const PAGE = new URL('.', location.href).href;
 const SHELL = `page ${PAGE}`;
 const PICTURES = `pictures ${PAGE}`;
 /** These are loaded on demand, also offline. */
-const LAZY_BUNDLES = ['index.features.voice.drafts.bundle.js', 'index.features.channels.settings.bundle.js'];
+const LAZY_BUNDLES = [
+  'index.features.voice.drafts.bundle.js', 'index.features.channels.settings.bundle.js',
+  'index.features.conversation.link-previews.bundle.js',
+];
 
 /**
  * @type {(job: () => Promise<unknown>) => Promise<unknown>} Caches need HTTPS, and may be blocked or full.
@@ -28,7 +31,7 @@ export const cachePage = () => ifPossible(async () => {
 });
 
 /**
- * @param {Set<string>} ids The attachments that may stay. The worker adds pictures only while this cache
+ * @param {Set<string>} ids The attachments and photos that may stay. The worker adds pictures only while this cache
  *   exists.
  */
 export const keepOnlyPictures = (ids) => ifPossible(async () => {

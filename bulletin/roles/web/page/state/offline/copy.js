@@ -155,7 +155,8 @@ export class OfflineCopy {
     let room = CHARACTERS_MAX;
     const fitting = store.recent.ranked().filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
     const posts = fitting.flatMap(([, { items }]) => items);
-    keepOnlyPictures(new Set(posts.flatMap(({ arquivos = [] }) => arquivos.map(({ id }) => id))));
+    const photos = [...store.profiles.values()].map(({ photo }) => photo);
+    keepOnlyPictures(new Set([...photos, ...posts.flatMap(({ arquivos = [] }) => arquivos.map(({ id }) => id))]));
     const home = this.home.snapshot();
     const onHome = [...home.spaces, ...home.mentions, ...home.drafts].map(({ post }) => post);
     /** @type {Copy} */

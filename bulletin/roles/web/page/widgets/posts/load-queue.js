@@ -6,13 +6,16 @@ const CONCURRENT_LOADS = 2;
 // A player may never preload, and a dead connection reports no error. The load goes on, but frees its slot.
 const SLOT_TIMEOUT = { picture: 30_000, player: 5000 };
 
-/** @typedef {{media: HTMLImageElement | HTMLMediaElement, start: () => void, cancel?: () => void}} Load */
+/** @typedef {{media: HTMLImageElement | HTMLMediaElement, start: () => void, cancel?: () => void, isMinor?: boolean}} Load */
 
 /** @type {WeakMap<Element, Load>} By anchor. */
 const pending = new WeakMap();
 /** @type {Map<Element, Load>} */
 const active = new Map();
-/** @type {ReturnType<typeof watch>[]} Visible anchors come first, then those within a screen of the list of posts. */
+/**
+ * @type {ReturnType<typeof watch>[]} Visible anchors come first, then those within a screen of the list of posts,
+ *   and then the visible ones of minor loads.
+ */
 const zones = [];
 /**
  * Attachments stay out of the browser's cache, which would outlast the logout. It reuses a picture in memory
@@ -42,15 +45,16 @@ export function queuePicture(image, url, size = { width: 1, height: 1 }) {
 /**
  * @param {Load['media']} media
  * @param {Load['start']} start Makes `media` send its request.
- * @param {{anchor?: Element, cancel?: () => void}} options `anchor` is the element whose position counts.
+ * @param {{anchor?: Element, cancel?: () => void, isMinor?: boolean}} options `anchor` is the element whose
+ *   position counts. A minor load waits until that is visible, and its picture is not retained here.
  */
-export function queueLoad(media, start, { anchor = media, cancel } = {}) {
+export function queueLoad(media, start, { anchor = media, cancel, isMinor } = {}) {
   if (!zones.length) {
-    zones.push(watch({}), watch({ root: document.getElementById('scroller'), rootMargin: '100% 0px' }));
+    zones.push(watch({}), watch({ root: document.getElementById('scroller'), rootMargin: '100% 0px' }), watch({}));
     window.addEventListener('beforeprint', () => document.querySelectorAll('#list img').forEach(startLoad));
   }
-  pending.set(anchor, { media, start, cancel });
-  for (const { observer } of zones) observer.observe(anchor);
+  pending.set(anchor, { media, start, cancel, isMinor });
+  for (const { observer } of isMinor ? zones.slice(-1) : zones.slice(0, -1)) observer.observe(anchor);
 }
 
 /**
@@ -94,7 +98,7 @@ async function startLoad(anchor) {
   await run(load);
   const { media } = load;
   const isLoaded = media instanceof HTMLImageElement && media.complete && media.naturalWidth > 0;
-  if (isLoaded && media.src.startsWith('http')) retain(media.src);
+  if (isLoaded && !load.isMinor && media.src.startsWith('http')) retain(media.src);
   if (active.get(anchor) === load) active.delete(anchor);
   fillSlots();
 }

@@ -84,7 +84,7 @@ export function preview(post, { me, open, place, terms = [] }) {
     .flatMap((piece, index) => (index % 2 ? formula : marked)(piece));
   const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(withDescription(listedName(file), file)))));
   return element('button', { type: 'button', className: 'plain preview', onclick: open },
-    avatar(author),
+    avatar(author, post),
     element('span', { className: 'byline' },
       element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ...badgeOf(post), ' ',
       element('span', { className: 'muted' }, ...(place ? [withFormulas(place), ' · '] : []), moment(new Date(writtenAt(post) * 1000))), ...importedTag(post).flatMap((tag) => [' ', tag])),
