@@ -4,7 +4,7 @@
 
 Fills a server's database, builds the index, runs searches, and posts with and without the index. DIRECTORY must be on the disk
 that you want to measure (default: the system's temporary directory). Each post has 3 to 24 words from a vocabulary of 60,000, with the
-word frequencies of a natural language.
+word frequencies of a natural language. One post in 50 has an attachment.
 
 With 1,000,000 posts on a shared machine with two cores (AMD EPYC), posting meanwhile takes 0.45 ms a post with the index and 0.41 ms without it:
 
@@ -24,12 +24,18 @@ from functools import partial
 from itertools import accumulate
 from pathlib import Path
 
+import attrs
+
 from benchmarks.database_filler import DatabaseFiller
+from bulletin.core.board.handlers.posts import PostExtras
+from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.reading.search import Exclusions, Filters, SearchQuery
 from bulletin.storage.disk.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
 from bulletin.storage.store import StoreTuning
+from tests.equipment.linearizability.command_kinds import CommandKind
 
 VOCABULARY = 60_000
+FILE_SHARE = 0.02
 SEARCHES = 30
 ROUNDS = 6
 ROUND_SECONDS = 5.0
@@ -79,6 +85,26 @@ class TextFiller(DatabaseFiller):
     def text(self, number):
         rng = self._random
         return " ".join(rng.choices(WORDS, cum_weights=WEIGHTS, k=rng.randrange(3, 25)))
+
+
+class AttachingFiller(TextFiller):
+    """Attaches an empty file to some of the posts."""
+
+    _after_upload = None
+
+    def post(self):
+        """Return the next command. A post with a file takes two: the upload, and then the post."""
+        if waiting := self._after_upload:
+            self._after_upload = None
+            return waiting
+        post = super().post()
+        if self._random.random() >= FILE_SHARE:
+            return post
+        file, name = self._random.randbytes(16).hex(), f"{self._random.choice(WORDS)}.txt"
+        extras = PostExtras(files=([file, name, "text/plain", 0, 0],))
+        self._after_upload = attrs.evolve(post, payload=extras.pack())
+        upload = self._command(CommandKind.UPLOAD, post.user, file)
+        return attrs.evolve(upload, payload=UploadPiece(1, 0).pack())
 
 
 def build(directory):
@@ -148,6 +174,30 @@ def measure_searches(directory):
     filler.close()
 
 
+def measure_close_matches(directory):
+    """Print the mean CPU time of close matches. Each search has other words, drawn like those of the posts."""
+    filler, rng = TextFiller(directory), random.Random(2)
+    readable = filler.board.settings.channels.readable_by("")
+
+    def words(count):
+        return rng.choices(WORDS, cum_weights=WEIGHTS, k=count)
+
+    for label, draw in (
+        ("one word", lambda: words(1)),
+        ("three words", lambda: words(3)),
+        ("eight words", lambda: words(8)),
+        ("three letters", lambda: [words(1)[0][:3]]),
+        ("three times three letters", lambda: [word[:3] for word in words(3)]),
+    ):
+        cpu = time.process_time()
+        for _ in range(SEARCHES):
+            query = SearchQuery(" ".join(draw()), None, readable, "user1", None, 10, is_close=True)
+            filler.wait(partial(filler.store.search, query))
+        cpu = (time.process_time() - cpu) / SEARCHES * 1e3
+        print(f"close to {label:25} {cpu:10.1f} ms of processor time", flush=True)
+    filler.close()
+
+
 def measure_posting(directory):
     """Print the time to store a post with and without the index, measured alternately."""
     rates = {True: [], False: []}
@@ -176,11 +226,12 @@ def main():
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(dir=options.directory) as root:
         directory = Path(root) / "server1"
-        filler = TextFiller(directory, tuning=StoreTuning(search=False))
+        filler = AttachingFiller(directory, tuning=StoreTuning(search=False))
         filler.fill(options.posts)
         filler.close()
         build(directory)
         measure_searches(directory)
+        measure_close_matches(directory)
         measure_posting(directory)
 
 

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import Post
 from bulletin.core.board.reading.history import InterruptedSearch
-from bulletin.core.board.reading.search import CHANNEL_TERMS_MAX, COMPLETIONS_MAX, Filters
+from bulletin.core.board.reading.search import CHANNEL_TERMS_MAX, COMPLETIONS_MAX, FILES_TERM, Filters
 from bulletin.core.board.reading.selections import ReceivedSince, ThreadRoots, Unanswered
 from bulletin.core.board.reading.staff_history import StaffHistory
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
@@ -149,6 +149,17 @@ class SearchTestsMixin:
         self.assertEqual(self.search_texts("plano"), ["corrigido"])
         self.write(self.core.edit("geral", 1, ""))
         self.assertEqual(self.search_texts("plano"), [])
+
+    def test_search_for_files_matches_words_like_any_other_search(self):
+        text = f"São Paulo 会議 {' '.join(f'prova{number}' for number in range(COMPLETIONS_MAX + 1))}"
+        self.write(*self.core.post_with_file("geral", text, "ab" * 16, "plano.pdf"))
+        self.write(self.core.post("geral", f"§sao {text} plano.pdf"))
+        files = Filters(contents=frozenset({FILES_TERM}))
+        for query in "sa", "sao", "§sao", "prov", "prova1", '"sao paulo"', "sao-pau", "会議", "plano.pdf":
+            self.assertEqual(self.search_texts(query, filters=files), [text], query)
+            self.assertEqual(len(self.search_texts(query)), 2, query)
+        for query in '"paulo sao"', '"pdf sao"', '"sa"', "aulo":
+            self.assertEqual(self.search_texts(query, filters=files) + self.search_texts(query), [], query)
 
     def test_fts_syntax_in_a_query_is_treated_as_plain_text(self):
         self.write(self.core.post("geral", "and or not near ana"))

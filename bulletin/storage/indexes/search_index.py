@@ -27,7 +27,7 @@ from bulletin.storage.sql.bulk_insert import insert_rows
 from bulletin.storage.sql.database import close_on_failure
 from bulletin.storage.sql.tables import transaction
 
-VERSION: Final = f"9, Unicode {unicodedata.unidata_version}"
+VERSION: Final = f"10, Unicode {unicodedata.unidata_version}"
 """The index's version includes the Unicode version, because Unicode defines what a word is."""
 
 BATCH_POSTS_MAX: Final = 1000
@@ -69,7 +69,7 @@ class IndexEntry:
     """What the index stores about a post.
 
     :param places: the result of :func:`bulletin.core.board.reading.search.index_terms`.
-    :param words: the post's normalised words, separated by spaces.
+    :param words: the result of :func:`bulletin.core.board.reading.search.index_words`.
     :param reply: None unless the post is a reply in a channel.
     """
 

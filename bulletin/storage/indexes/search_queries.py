@@ -33,8 +33,8 @@ from bulletin.core.board.reading.search import (
     contents_expression,
     fts_queries,
     index_terms,
+    index_words,
     is_in_search_scope,
-    normalise_words,
     parse_phrases,
     searchable_text,
     spellings_in,
@@ -104,7 +104,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
         replied_to = "" if parent is None else _replied_to(tables, key, post)
         recipients = recipient_index.recipients_of(key, legacy.resolve(post), parent, replied_to)
         reply = None if parent is None else thread_index.reply_of(key, post)
-        words, author = normalise_words(text), "" if post.deleted else post.user
+        words, author = index_words(text, has_files=has_files), "" if post.deleted else post.user
         time = int(post.timestamp if post.imported else post.time)
         entries.append(
             IndexEntry(key, post.clock, terms, words, post.deleted, reply, recipients, author, time)

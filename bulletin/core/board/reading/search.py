@@ -340,6 +340,23 @@ def index_terms(post: Post, *, has_files: bool, has_link: bool = False) -> str:
     return f"{terms} {_term(_CHANNEL, post.stream)}"
 
 
+def index_words(text: str, *, has_files: bool) -> str:
+    """Return the words that the index stores for a post. With files, each is repeated with `_FILE_MARK`."""
+    words = normalise_words(text)
+    return f"{words} {_with_file_mark(words)}" if has_files else words
+
+
+def _with_file_mark(words: str) -> str:
+    return " ".join(_FILE_MARK + word for word in words.split())
+
+
+_FILE_MARK: Final = "§"
+"""Gives the words of posts with files their own terms, so that a search for files reads only those posts' entries.
+
+All close matches include such a search. With the ordinary terms, a prefix such as ``the`` would make FTS5
+read the entries of most posts on the board. No normalised word has this character, and FTS5 takes it for a letter.
+"""
+
 _PRIVATE_TERM: Final = "private"
 _ANY_TERM: Final = "x"
 FILES_TERM: Final = "withfiles"
@@ -391,6 +408,17 @@ def _phrase_expression(phrase: Phrase, complete: Complete) -> str:
     return f'"{text}"{"*" * phrase.is_prefix}'
 
 
+def _word_conditions(
+    phrases: tuple[Phrase, ...], any_of: Collection[str], complete: Complete, *, only_files: bool
+) -> list[str]:
+    if only_files:
+        phrases = tuple(Phrase(tuple(map(_with_file_mark, each.words)), each.is_prefix) for each in phrases)
+        any_of = [_with_file_mark(spelling) for spelling in any_of]
+    required = " AND ".join(_phrase_expression(phrase, complete) for phrase in phrases)
+    alternatives = " OR ".join(f'"{spelling}"' for spelling in sorted(any_of))
+    return [f"words : ({terms})" for terms in (required, alternatives) if terms]
+
+
 def _without_exclusions(expression: str, query: SearchQuery) -> str:
     excluded = query.filters.excluded
     unwanted = [f'words : "{words}"' for words in sorted(excluded.words)]
@@ -414,13 +442,12 @@ def fts_queries(
 
     :param any_of: unless empty, a post must also have one of these, as for :func:`spellings_in`.
     """
-    required = " AND ".join(_phrase_expression(phrase, complete) for phrase in phrases)
-    alternatives = " OR ".join(f'"{spelling}"' for spelling in sorted(any_of))
-    conditions = [f"words : ({terms})" for terms in (required, alternatives) if terms]
-    if query.filters.authors:
-        conditions.append(_any_of(_AUTHOR, query.filters.authors))
     filters = query.filters
-    if contents := {FILES_TERM} if isinstance(query.selection, WithFiles) else filters.contents:
+    contents = {FILES_TERM} if isinstance(query.selection, WithFiles) else filters.contents
+    conditions = _word_conditions(phrases, any_of, complete, only_files=FILES_TERM in contents)
+    if filters.authors:
+        conditions.append(_any_of(_AUTHOR, filters.authors))
+    if contents:
         conditions.append(contents_expression(contents))
     conditions += sorted(f"words : ({' OR '.join(kind.extensions)})" for kind in filters.file_kinds)
     if not conditions:
