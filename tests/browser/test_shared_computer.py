@@ -1,11 +1,11 @@
 """A shared computer's login, checked in the files of a real Chromium profile; and taking an account back."""
 
-from pathlib import Path
 from secrets import token_hex
 
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import BrowserCase
+from tests.support.file_search import files_by_text
 
 PASSWORD = "segredo longo"
 
@@ -13,17 +13,6 @@ BLOCK_POSTS = """
     const send = fetch;
     fetch = (path, request) => /api.(message|send|upload)/.test(path) ? new Promise(() => {}) : send(path, request);
 """
-
-
-def files_by_text(profile, texts):
-    """Return the files of a profile that contain each text, in one of the encodings that Chromium uses."""
-    found = {}
-    for path in filter(Path.is_file, Path(profile).rglob("*")):
-        content = path.read_bytes()
-        for name, text in texts.items():
-            if text.encode() in content or text.encode("utf-16-le") in content:
-                found.setdefault(name, []).append(str(path.relative_to(profile)))
-    return found
 
 
 class SharedComputerTests(BrowserCase):
