@@ -12,8 +12,8 @@ const LAYERS = ['basics', 'api', 'model', 'state', 'widgets', 'features', 'app',
 const WITHOUT_DOM = ['api', 'model', 'state'];
 // Likewise, a feature may import only from earlier features. Those in one entry import each other.
 const FEATURES = [
-  'account', 'bots', 'email', 'files', 'groups', 'handles', 'later', 'pins', 'polls', 'privacy', 'push',
-  'trash', 'voice', 'welcome', 'admin classes entry purpose', 'person', 'reports', 'inbox', 'conversation',
+  'account', 'bots', 'email', 'expiry', 'files', 'groups', 'handles', 'later', 'pins', 'polls', 'privacy',
+  'push', 'trash', 'voice', 'welcome', 'admin classes entry purpose', 'person', 'reports', 'inbox', 'conversation',
   'threads', 'questions', 'composer pasting', 'channels', 'sidebar', 'home', 'spaces', 'sso',
 ];
 

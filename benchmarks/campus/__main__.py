@@ -16,6 +16,7 @@ posts and 200,000 reactions; benchmarks/README.md has all rates. The parts are:
               nothing acknowledged is lost, and prints the longest pause; needs Docker; only with --only
     turns     the servers' longest turn during each of the largest actions; only with --only
     later     2,000 scheduled posts that are due at once, and their cost while idle; only with --only
+    expiry    the turns, and the delay of posts, while all other posts expire; only with --only
     restore   the time and memory of a restore after 300 erasures, beside --exactly; only with --only
 
 To measure a deployment of your own, restore a backup of a filled board into it, and give --web-ports. The
@@ -39,6 +40,7 @@ from benchmarks.campus.costs import compare_costs
 from benchmarks.campus.crowd import Crowd
 from benchmarks.campus.deployment import Deployment, start_copy
 from benchmarks.campus.enrolment import measure_sync
+from benchmarks.campus.expiry import measure_expiry
 from benchmarks.campus.failover import check_failover
 from benchmarks.campus.filler import fill
 from benchmarks.campus.later import measure_later
@@ -49,7 +51,7 @@ from benchmarks.campus.turns import measure_turns
 from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
 
 PARTS = ("fill", "browser", "costs", "crowd", "sync")
-EXTRA_PARTS = ("maintenance", "failover", "turns", "later", "restore")
+EXTRA_PARTS = ("maintenance", "failover", "turns", "later", "expiry", "restore")
 
 
 def parse_options():
@@ -138,6 +140,8 @@ def main():
             measure_turns(folder, options.baseline)
         if "later" in options.only:
             measure_later(folder)
+        if "expiry" in options.only:
+            measure_expiry(folder)
         if "restore" in options.only:
             measure_restore(folder)
         if options.web_ports:

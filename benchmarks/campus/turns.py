@@ -88,13 +88,15 @@ class ProbedBoard:
 
 
 @contextmanager
-def start_probed(prepared: Path, python: str, environment: dict[str, str]) -> Iterator[ProbedBoard]:
+def start_probed(
+    prepared: Path, python: str, environment: dict[str, str], probe: Path = PROBE
+) -> Iterator[ProbedBoard]:
     with tempfile.TemporaryDirectory(prefix="run-", dir=prepared.parent) as folder:
         shutil.copytree(prepared, folder, dirs_exist_ok=True)
         os.sync()  # Otherwise the servers' first fsync would wait for the copy.
         cluster, context = ProcessCluster(Path(folder)), zmq.Context()
         for server in cluster.servers:
-            server.command[: TWISTD.index("-n")] = python, "-P", str(PROBE), "turns"
+            server.command[: TWISTD.index("-n")] = python, "-P", str(probe), "turns"
             server.environment |= environment
         try:
             for role in cluster.roles:

@@ -120,6 +120,7 @@ GROUPS: Final = {
         Entry(
             "storage", "admin.storage", N_("show the largest spaces and accounts, and the database's size")
         ),
+        Entry("expire", "admin.expire", N_("show or set how long private messages and channels' posts stay")),
         Entry("import", "admin.imports", N_("import the history of Slack or WhatsApp")),
         Entry("log", "admin.audit_log", N_("show the audit log")),
     ),

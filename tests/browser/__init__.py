@@ -5,7 +5,7 @@ The modules ``test_*``, by subject::
     walkthroughs    chat, daily_use, running_a_class, busy_week, firefox_and_webkit, large_board
     posts           conversation, attachments, formatting, display, typed_input, unusual_text, voice
     drawing         rendering, restyling
-    channels        channel, threads, threads_on_a_phone, group_conversation, import, retention
+    channels        channel, threads, threads_on_a_phone, group_conversation, import, retention, expiry
     classes         spaces, questions
     people          passwords, authority, bots, flood, sso, shared_computer, blocking, reports, erasure
     unread posts    unread, inbox, attention, devices, push

@@ -107,6 +107,7 @@ users [--names-from people.csv] remove
 users --names-from people.csv [--columns user=parent_name] [--ignore-columns next,parent_name] erase
 users --names-from people.csv --ignore-columns next,parent_name [--skip-lines 2] [--dry-run] [--yes] erase
 contact [--yes] classmates
+expire [--yes] private 365
 sso setup [--label a] [--admit a=b] [--admit-as guests] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
 sso optional [--label a] [--admit a=b] [--admit-as guests] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]
 sso require --yes [--label a] [--admit a=b] [--admit-as guests] [--name-claim a] [--login-days 2] [--scope a] [--namespace a]

@@ -35,6 +35,15 @@ class ServeTests(BotCase):
         self.failureResultOf(serving, CancelledError)
         self.assertEqual(("".join(started), self.unhandled()), ("abcd", "bcde"))
 
+    def test_bot_continues_after_its_inbox_has_expired(self):
+        self.now(self.ana.send("robo", "a"))
+        self.assertEqual(self.unhandled(), "a")
+        self.now(self.ana.send("robo", "b"))
+        self.core.expire_private_messages()
+        self.assertEqual(self.unhandled(), "")
+        self.now(self.ana.send("robo", "c"))
+        self.assertEqual(self.unhandled(), "c")
+
     def test_backlog_behind_a_slow_handler_is_bounded(self):
         self.patch(dispatcher, "BACKLOG_MAX", 3)
         self.say("abcd")

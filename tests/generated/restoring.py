@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import apsw
 
 from bulletin.core.board.handlers.dates import GRACE_SECONDS
+from bulletin.core.board.handlers.periods import has_period
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.settings import SCHEDULED, TRASHED, TRUSTED_DATE
 from bulletin.core.errors import Reason
@@ -48,7 +49,7 @@ def check_restore(board):
         store = _store_in(restored)
         state = store.start().board
         try:
-            if state.settings.by_subject(TRASHED):
+            if state.settings.by_subject(TRASHED) or has_period(state.settings):
                 _check_and_undo_grace(state, board.state.settings.get(TRUSTED_DATE))
             _check_and_undo_stops(state, board.state.settings)
             state.rows.clear()
@@ -61,7 +62,7 @@ def check_restore(board):
 
 
 def _check_and_undo_grace(restored, original_date):
-    """A restore gives the trash a new grace."""
+    """A restore gives the trash and the periods a new grace."""
     date = restored.settings.get(TRUSTED_DATE)
     assert date == (original_date or date)._replace(grace=GRACE_SECONDS), date
     restored.settings.set(TRUSTED_DATE, "", "", original_date)

@@ -15,6 +15,7 @@ from bulletin.core.server.deletions import Deletions
 from bulletin.core.server.mail.gateway import Status
 from tests.core.server.push.push_case import KEYS, PAGE, SERVICE
 from tests.generated.board import OPERATOR, PASSWORD
+from tests.support.expiry import expiring_at_once
 from tests.support.id_tokens import ISSUER, PROVIDER
 from tests.support.mail_gateway import REJECTED
 from tests.support.preferences import PREFERENCES
@@ -443,6 +444,21 @@ def trash(board):
     ):
         board.jump_clock(0)
         board.check()
+
+
+@scene
+def periods(board):
+    for kind in "private", "channels":
+        board.do(OPERATOR, "preview_period", kind=kind, days=30)
+        board.do(OPERATOR, "set_period", kind=kind, days=365)
+    board.check()
+    board.do(OPERATOR, "set_period", kind="channels")
+    with expiring_at_once():
+        board.do(OPERATOR, "set_period", kind="private", days=30)
+        board.jump_clock(0)
+    assert board.state.settings.posts.purged_seq(board.name("bia")), "the inbox was not purged"
+    board.do("ana", "message", dst="bia", message="Ainda aí?")
+    board.do("bia", "history", **{"with": "ana"})
 
 
 @scene

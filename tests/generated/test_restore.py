@@ -11,11 +11,14 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.access.permissions import has_owner, is_managed_by_everybody
 from bulletin.core.board.access.profiles import has_profiles
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers.dates import GRACE_SECONDS, remaining_grace
+from bulletin.core.board.handlers.periods import PeriodKind, period_of
 from bulletin.core.board.model import post_key
 from bulletin.core.board.setting_values import StoredProfile
 from bulletin.core.board.settings import (
     AUDIT_LOG,
     BLOCKED,
+    CHANNEL_DAYS,
     FILE,
     GUEST,
     IDENTITY_OWNER,
@@ -26,10 +29,13 @@ from bulletin.core.board.settings import (
     PAUSE,
     POLL_CLOSED,
     POLL_LOCKED,
+    PRIVATE_DAYS,
     PROFILE,
+    READ_POSITION,
     ROLE,
     TOKEN,
     TRASHED,
+    TRUSTED_DATE,
     WEBHOOK,
 )
 from bulletin.core.levels import NEWEST_LEVEL, SERVED_LEVEL
@@ -43,6 +49,7 @@ from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard
 from tests.generated.merging import Backups
 from tests.generated.restoring import save_disk
 from tests.generated.script import ANSWER, POLL, QUESTION, founding, key, upload
+from tests.support.expiry import expiring_at_once
 from tests.support.id_tokens import PROVIDER
 
 
@@ -115,6 +122,58 @@ class JoiningTests(RestoreCase):
         self.assertEqual(self.members(self.bring_back("almoco")), ["ana", "bia"])
         self.set("ana", "removido", channel="almoco")
         self.assertEqual(self.members(self.restore()), ["ana", "bia"])
+
+
+class PeriodTests(RestoreCase):
+    """Ana has written to Bia, who has read that, and to a group."""
+
+    def setUp(self):
+        super().setUp()
+        self.do("ana", "message", dst="bia", message="segredo")
+        self.set("bia", "lido", 1, which="ana")
+        self.group = self.do("ana", "group", members=["bia", "caio"])["channel"]
+        self.do("ana", "publish", channel=self.group, message="segredo")
+
+    def expire(self, kind):
+        with expiring_at_once():
+            self.do(OPERATOR, "set_period", kind=kind, days=30)
+            self.board.jump_clock(0)
+
+    def test_expired_messages_stay_gone_and_their_group_stays(self):
+        self.back_up()
+        self.expire("private")
+        restored = self.restore()
+        self.assert_kept(restored, expired_posts=2, settings=[PRIVATE_DAYS])
+        self.assertEqual(restored.settings.get_all(READ_POSITION, "bia"), {})
+        self.assertNotIn(("bia", 1), self.bring_back("bia").texts())
+        self.do(OPERATOR, "set_period", kind="private")
+        self.assert_kept(self.restore(), expired_posts=2)
+
+    def test_channel_that_the_period_has_emptied_is_not_taken_for_a_deleted_one(self):
+        self.back_up()
+        self.expire("channels")
+        self.assert_kept(self.restore(), expired_posts=["forum"], settings=[CHANNEL_DAYS])
+        self.do(OPERATOR, "set_period", kind="channels")
+        self.assert_kept(self.restore(), expired_posts=["forum"])
+        self.assertIn(("forum", ANSWER), self.bring_back("forum").texts())
+
+    def test_recreated_channel_returns_into_the_trash_despite_the_period(self):
+        self.do(OPERATOR, "set_period", kind="channels", days=30)
+        self.back_up()
+        self.set("ana", "removido", channel="forum")
+        self.do("ana", "channel", channel="forum")
+        self.do("bia", "publish", channel="forum", message="oi")
+        self.assert_kept(self.restore(), trashed=["forum"])
+
+    def test_later_periods_stay_with_their_wait_and_nothing_expires_right_away(self):
+        self.do(OPERATOR, "set_period", kind="private", days=30)
+        self.back_up()
+        self.do(OPERATOR, "set_period", kind="private")
+        self.do(OPERATOR, "set_period", kind="channels", days=90)
+        settings = self.restore().settings
+        expected = [None, period_of(self.board.state.settings, PeriodKind.CHANNELS)]
+        self.assertEqual([period_of(settings, kind) for kind in PeriodKind], expected)
+        self.assertEqual(remaining_grace(settings, settings.get(TRUSTED_DATE).time), GRACE_SECONDS)
 
 
 class HandleTests(RestoreCase):

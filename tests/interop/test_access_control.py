@@ -203,6 +203,7 @@ class AccessControlTests(BoardTestCase):
             **dict.fromkeys(
                 ("user_posts", "user_data", "accounts", "audit_export", "erase_user"), ({"which": ana},)
             ),
+            **dict.fromkeys(("set_period", "preview_period"), ({"kind": "private", "days": 30},)),
             "left_posts": ({"user": ana},),
             "add_bot": ({"user": ana, "name": "falso", "key": "bib_" + "k" * 32},),
             "report": ({"user": ana, "seq": 1},),

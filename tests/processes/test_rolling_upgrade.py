@@ -48,6 +48,7 @@ LOG_ADDITIONS = {
     "13.about": "`ImportUser` needs level 27 for it",
     **dict.fromkeys(("14.owner", "14.members"), "`ImportChannel` needs level 27 for them"),
     "15.is_pinned": "`ImportPost` needs level 27 for it",
+    "121": "`SetPeriod` needs level 27",
     "6.kept_guests": "`SetSetting` needs level 27 for it",
     "29.keeps_links": "`SetRoles` needs level 27 for it",
     "111.sets_days": "`ReschedulePost` needs level 27 for it",

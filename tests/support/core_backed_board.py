@@ -5,6 +5,7 @@ import json
 from bulletin.core.board.settings import PAGE_URL, PASSWORD
 from bulletin.core.operations import request_codec
 from bulletin.core.wire import refusals
+from tests.support.expiry import expiring_at_once
 from tests.support.fake_board import WALL_TIME
 from tests.support.memory_cluster import MemoryCluster
 
@@ -55,6 +56,13 @@ class CoreBoard(MemoryCluster):
         self.leader.input(self.leader.core.admin_request, body, replies.append)
         self.until(lambda: replies)
         assert "erro" not in json.loads(replies[0])["data"], replies
+
+    def expire_private_messages(self):
+        """Purge all inboxes and groups. Later messages stay."""
+        with expiring_at_once():
+            self.administer("set_period", kind="private", days=30)
+            self.run(6)
+            self.administer("set_period", kind="private")
 
     def account(self, user, password="a password", **data):
         """Log in with a password, which registers a new user, and return the token."""

@@ -7,6 +7,7 @@ The commands::
     backup, recovery                    ``backup``; ``restore`` and ``rescue``
     doctor, upgrade                     check a board; follow and finish a rolling upgrade
     storage, confirm_date               where the disk space goes; resumes expiry after a gap in the date
+    expire                              how long private messages and the posts of all channels are kept
     servers, machines, keys             the membership; adding and removing machines; encryption keys
     users, personal_data, links         accounts; their export and erasure; setup and invitation links
     departures, departure_preview       removes or erases the people of a file; shows who they are

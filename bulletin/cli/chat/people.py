@@ -4,19 +4,31 @@ from contextlib import suppress
 from typing import Any, Final
 
 from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.output import format_time
 from bulletin.cli.post_warnings import warn_about_privacy
 from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import GROUPS
 from bulletin.core.board.attention import UNFOLLOWED
+from bulletin.core.board.handlers.periods import Period, PeriodKind
 from bulletin.core.board.settings import FOLLOWING
 from bulletin.core.errors import N_
+from bulletin.core.operations.periods import periods_in
 from bulletin.core.wire.publications import ChangeNotice
 
 REFRESH_PAUSE_SECONDS: Final = 10.0
 """The minimum time between two fetches of what others have changed. Every terminal gets every change notice."""
 
 NEAR_MAX: Final = 300
+
+_PERIOD_NOTICES: Final = {
+    PeriodKind.PRIVATE: N_(
+        "From {date} on, private messages and group messages older than {days} days will be permanently deleted."
+    ),
+    PeriodKind.CHANNELS: N_(
+        "From {date} on, posts in all channels older than {days} days will be permanently deleted."
+    ),
+}
 
 
 class People:
@@ -33,6 +45,7 @@ class People:
         self._has_stale_settings = False
         self._is_refreshing = False
         self._open_reports = 0
+        self._announced_periods: set[tuple[PeriodKind, Period]] = set()
 
     async def load(self) -> None:
         """Fetch the display names of the people near the user, and the user's settings."""
@@ -55,7 +68,15 @@ class People:
         if self._open_reports > known:
             command = self._renderer.command("reports")
             self._renderer.notice(N_("A post was reported. Review it with {command}."), command=command)
+        self._announce_periods(settings)
         return settings
+
+    def _announce_periods(self, settings: dict[str, Any]) -> None:
+        """Tell the user, once in a session, of each of the operator's periods that has yet to take effect."""
+        for kind, period in periods_in(settings).items():
+            if period.start > self._renderer.now().wall and (kind, period) not in self._announced_periods:
+                self._announced_periods.add((kind, period))
+                self._renderer.notice(_PERIOD_NOTICES[kind], days=period.days, date=format_time(period.start))
 
     def on_change_notice(self, notice: ChangeNotice) -> None:
         """Fetch again what the board has announced as changed."""

@@ -197,3 +197,5 @@ class Gate:
     """With ``keep_links``, ``set_roles`` also passes on the join links of the others who leave the staff."""
     IMPORTED_BOTS_REPLACED: Final = 16
     """A webhook can take the name of an imported bot."""
+    PRIVATE_POSTS_EXPIRE: Final = 16
+    """The leader can purge the expired posts of an inbox or a group conversation."""

@@ -435,6 +435,26 @@ CONFIRMED_DATE: Final = declare("data_confirmada confirmed_date", Scope.BOARD, K
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
 """Setting it to today's date renews `TRUSTED_DATE`, even after a long gap."""
 
+PRIVATE_DAYS: Final = declare("prazo_privadas private_days", Scope.BOARD, Key.NONE, count(),
+    Writer.HANDLER, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.LATER,
+    first_level=27)
+"""The days after which private messages expire; see :mod:`bulletin.core.board.handlers.periods`."""
+
+PRIVATE_DAYS_FROM: Final = declare("prazo_privadas_desde private_days_from", Scope.BOARD, Key.NONE, SECONDS,
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.LATER,
+    first_level=27)
+"""When that period takes effect, in seconds since the epoch."""
+
+CHANNEL_DAYS: Final = declare("prazo_canais channel_days", Scope.BOARD, Key.NONE, count(),
+    Writer.HANDLER, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.LATER,
+    first_level=27)
+"""The days after which the posts of all channels expire. A channel's `KEEP_DAYS` can only shorten that."""
+
+CHANNEL_DAYS_FROM: Final = declare("prazo_canais_desde channel_days_from", Scope.BOARD, Key.NONE, SECONDS,
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.LATER,
+    first_level=27)
+"""When that period takes effect, in seconds since the epoch."""
+
 FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, internal(int),
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     merge=Merge.BACKUP, personal=[])
@@ -585,7 +605,7 @@ DELETING: Final = declare("apagando", Scope.CHANNEL, Key.NONE, record(Deletion),
 PURGED: Final = declare("apagado_ate", Scope.CHANNEL, Key.NONE, record(Purge),
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     merge=Merge.BY_STEP, personal=[])
-"""A command gives only the last post to purge. The stream of a removed file has a value too."""
+"""A command gives only the last post to purge. Inboxes, and the streams of removed files, have values too."""
 
 IMPORTED_CHANNEL: Final = declare("importado", Scope.CHANNEL, Key.NONE, record(ImportedChannel),
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False,

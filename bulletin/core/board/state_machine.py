@@ -48,6 +48,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     logins,
     mail_rounds,
     marks,
+    periods,
     posts,
     profiles,
     read_receipts,

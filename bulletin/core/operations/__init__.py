@@ -32,6 +32,7 @@ The other subjects::
     logins, sso, email              renewing and ending logins; single sign-on; a user's address
     bots, webhooks, push            bots; webhooks; Web Push
     accounts, erasure, imports      for the operator: all accounts; export and erasure; imports
+    periods                         for the operator: when private messages and all channels' posts expire
     mail, traffic, warnings         the sending of mail; the busiest accounts; what the board needs help with
 
 ``request_codec.read`` never raises: it returns the refusal, together with the header that the reply needs.
@@ -62,6 +63,7 @@ def complete_table() -> None:
         logins,
         mail,
         people,
+        periods,
         polls,
         profiles,
         public_channels,

@@ -44,6 +44,7 @@ _KIND_OF_SETTING: Final[Mapping[str, Kept]] = {
     settings.TOKEN: Kept.LOGINS, settings.WEBHOOK: Kept.WEBHOOKS, settings.EMAIL: Kept.EMAIL,
     settings.LINK: Kept.LINKS, settings.JOIN_LINK: Kept.LINKS, settings.INVITE: Kept.LINKS,
     settings.KEEP_DAYS: Kept.RETENTION, settings.KEEP_POSTS: Kept.RETENTION,
+    settings.PRIVATE_DAYS: Kept.SETTINGS, settings.CHANNEL_DAYS: Kept.SETTINGS,
     settings.HANDLE: Kept.SETTINGS, settings.IN_HANDLE: Kept.SETTINGS,
     settings.PROVIDER: Kept.SETTINGS, **dict.fromkeys(settings.CLOSURES, Kept.CLOSED_CHANNELS),
 }  # fmt: skip

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable
 from itertools import takewhile
+from math import inf
 from typing import Final
 
 from bulletin.core.board.handlers.retention import retention_limits
@@ -10,6 +11,7 @@ from bulletin.core.board.setting_rules import Key, Place, SettingRule
 from bulletin.core.board.setting_values import AuditEntry
 from bulletin.core.board.settings import (
     AUDIT_LOG,
+    CHANNEL_DAYS,
     CREATED,
     JOIN_LINK,
     KEEP_DAYS,
@@ -159,6 +161,8 @@ class MergeScope:
         settings, later = self._board.settings, self._later.settings
         if later.channels.is_deleted(channel) or later.trash.is_deleting(channel):
             return True
+        if settings.groups.is_group(channel):
+            return False  # A group's name is never used again, so only expiry can have removed its posts.
         head = self._board.streams.by_name[channel]
         if head.position != self._later.streams[channel].position:
             # The later board stems from an older backup, and created its own channel of this name.
@@ -170,8 +174,10 @@ class MergeScope:
 
     def _have_posts_expired(self, channel: str) -> bool:
         """Return whether a retention limit explains why a channel's posts are gone. It may be lifted by now."""
-        actions = {each.action for each in self._later_entries[channel]}
-        had_limit = any(retention_limits(self._later.settings, channel)) or actions & {KEEP_DAYS, KEEP_POSTS}
+        later = self._later
+        limits = retention_limits(later.settings, later.streams[channel], inf)
+        actions = {each.action for name in (channel, "") for each in self._later_entries[name]}
+        had_limit = any(limits) or actions & {KEEP_DAYS, KEEP_POSTS, CHANNEL_DAYS}
         roster = self._board.settings.spaces.roster_of(channel)
         return bool(had_limit) and not any(
             each.action in (REMOVED, TRASHED)

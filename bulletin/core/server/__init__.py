@@ -9,6 +9,7 @@
     features, refusals          how a feature adds steps to a request; what a refusal may reveal
     file_requests               the steps of uploads and downloads
     retention, upgrades         the leader's background jobs
+    period_scans                purges the posts that are older than the operator's periods
     dates                       whether the time is reliable enough to delete by age
     warnings                    tells administrators of the problems that the role has found
     deletions                   proposes the batches of a permanent deletion

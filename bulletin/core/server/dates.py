@@ -13,7 +13,15 @@ from bulletin.core.board.handlers.dates import (
     remaining_grace,
 )
 from bulletin.core.board.handlers.setting_changes import draft_change
-from bulletin.core.board.settings import KEEP_DAYS, KEPT_REPORT, TRASHED, TRUSTED_DATE, AnySetting
+from bulletin.core.board.settings import (
+    CHANNEL_DAYS,
+    KEEP_DAYS,
+    KEPT_REPORT,
+    PRIVATE_DAYS,
+    TRASHED,
+    TRUSTED_DATE,
+    AnySetting,
+)
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.operations.replies import Noted, Result
 from bulletin.core.server.replica import Replica
@@ -29,7 +37,7 @@ A machine may boot with its clock a month ahead, and NTP takes a moment to corre
 
 _RETRY_SECONDS: Final = 5.0
 
-_EXPIRING: Final[tuple[AnySetting, ...]] = (KEEP_DAYS, TRASHED, KEPT_REPORT)
+_EXPIRING: Final[tuple[AnySetting, ...]] = (KEEP_DAYS, PRIVATE_DAYS, CHANNEL_DAYS, TRASHED, KEPT_REPORT)
 """With any of these, a new board records its first date at once. It may stop before its clock is stable."""
 
 
@@ -48,7 +56,10 @@ def trusted_time(clock: CorrectedClock, settings: BoardSettings, now: Instant) -
 
 
 def settled_time(clock: CorrectedClock, settings: BoardSettings, now: Instant) -> float | None:
-    """Like `trusted_time`, but also None during the grace after a gap. The trash and kept reports use it."""
+    """Like `trusted_time`, but also None during the grace after a gap.
+
+    The trash, kept reports and the operator's periods use it.
+    """
     time = trusted_time(clock, settings, now)
     return None if time is None or remaining_grace(settings, time) else time
 
@@ -95,7 +106,8 @@ class DateRecorder:
         advice = (
             "Nothing expires until you confirm the date with the 'confirm-date' command."
             if is_doubtful
-            else f"The trash and kept reports get another {GRACE_SECONDS / DAY:.0f} days of running time."
+            else f"The trash, kept reports and the periods of the 'expire' command get another "
+            f"{GRACE_SECONDS / DAY:.0f} days of running time."
         )
         self._notices.add(
             f"The board last recorded the date {gap / DAY:.0f} days ago. If that is wrong, stop the board and "

@@ -106,7 +106,8 @@ class Retention:
     async def _next_removal(self, request: Request, board: StateMachine, channel: str) -> Draft | None:
         """Return the command that removes a channel's next batch of expired posts, if it has any."""
         # Read before the await, during which the limits can change.
-        limits = retention_limits(board.settings, channel)
+        stream, time = board.streams.by_name[channel], self._time.read(self._requests.now())
+        limits = retention_limits(board.settings, stream, time)
         last = await self._last_expired_seq(request, board, channel)
         return draft_change(PURGED, channel, "", last, limits=limits) if last else None
 
@@ -116,7 +117,8 @@ class Retention:
         if head is None or channel in board.settings.trash.hidden:
             return 0  # It was deleted after the scan began, or is in the trash, where retention pauses.
         gone = board.settings.posts.purged_seq(channel)
-        days, posts_max = retention_limits(board.settings, channel)
+        # Only the channel's own limits. `PeriodScan` enforces the operator's, which waits after a gap in the date.
+        days, posts_max = board.settings.get(KEEP_DAYS, channel), board.settings.get(KEEP_POSTS, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
         time = trusted_time(self._time, board.settings, self._start_step(request))

@@ -16,6 +16,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from bulletin.core.board.failures import CommandFailed, UnknownCommandError
+from bulletin.core.board.handlers.periods import PeriodKind
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.durations import format_duration
 from bulletin.core.errors import Refusal
@@ -60,6 +61,7 @@ from bulletin.core.server.later.notes import Translator, only_english
 from bulletin.core.server.later.operations import LaterOperations
 from bulletin.core.server.mail.gateway import MailGateway
 from bulletin.core.server.mail.mailer import Mailer
+from bulletin.core.server.period_scans import PeriodScan
 from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import DisabledPush
 from bulletin.core.server.push.pusher import Pusher
@@ -265,6 +267,7 @@ class ServerCore:
             lambda replica, _: provider_keys.tick(replica.board.settings.logins.provider),
             DateRecorder(self.requests, self.time, self.notices).tick,
             Retention(self.requests, self.time, config.retention_scan_seconds).tick,
+            *(PeriodScan(self.requests, self.time, kind).tick for kind in PeriodKind),
             self._deletions.tick,
             Deliveries(self.requests, self.time, translator).tick,
             *(() if self.pusher is None else (self.pusher.tick, self.pusher.expired_logins.tick)),

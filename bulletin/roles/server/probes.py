@@ -8,7 +8,8 @@ from twisted.internet.threads import deferToThread
 
 from bulletin.core.board.access.reviewers import neglected_reports
 from bulletin.core.board.board_settings import BoardSettings
-from bulletin.core.board.handlers.dates import is_date_doubtful
+from bulletin.core.board.handlers.dates import is_date_doubtful, remaining_grace
+from bulletin.core.board.handlers.periods import PeriodKind, period_of
 from bulletin.core.board.settings import TRUSTED_DATE
 from bulletin.core.server.admission.capacity import measure_limits
 from bulletin.core.server.cluster.membership_messages import ServerList
@@ -50,6 +51,7 @@ async def probe(core: ServerCore | None, etcd: EtcdAdmin | None, bucket: Bucket 
     ``reports`` is the result of `neglected_reports`. ``unfinished_erasures`` has user names.
     ``classes_without_teacher`` has titles.
     ``doubtful_date`` has the times ``recorded`` and ``now`` while the date needs confirmation.
+    ``waiting_periods`` is the result of `describe_waiting_periods`.
     """
     if core is None or core.replica is None or (document := core.bootstrap.document) is None:
         return {}
@@ -58,6 +60,7 @@ async def probe(core: ServerCore | None, etcd: EtcdAdmin | None, bucket: Bucket 
     erasures = core.replica.board.settings.users.unfinished_erasures()
     classes = classes_without_teacher(core.replica.board.settings)
     doubtful_date = describe_doubtful_date(core.replica.board.settings, core.time.read(core.now))
+    waiting_periods = describe_waiting_periods(core.replica.board.settings, core.time.read(core.now))
     members = None if etcd is None else Deferred.fromCoroutine(etcd.probe())
     failure = None
     if bucket is not None:
@@ -68,6 +71,7 @@ async def probe(core: ServerCore | None, etcd: EtcdAdmin | None, bucket: Bucket 
         "unfinished_erasures": erasures,
         "classes_without_teacher": classes,
         "doubtful_date": doubtful_date,
+        "waiting_periods": waiting_periods,
         **({"etcd": {}} if members is None else await members),
         "files_failure": failure,
         "files_scan_age": core.blobs.inventory.scan_age,
@@ -77,6 +81,16 @@ async def probe(core: ServerCore | None, etcd: EtcdAdmin | None, bucket: Bucket 
 def describe_doubtful_date(settings: BoardSettings, time: float) -> dict[str, float] | None:
     stored = settings.get(TRUSTED_DATE)
     return {"recorded": stored.time, "now": time} if stored and is_date_doubtful(settings, time) else None
+
+
+def describe_waiting_periods(settings: BoardSettings, time: float) -> dict[str, dict[str, float]]:
+    """Return the ``days`` and the ``start`` of each period that is new, or pauses after a gap or a restore."""
+    resumes_at = time + remaining_grace(settings, time)
+    return {
+        kind.value: {"days": period.days, "start": start}
+        for kind in PeriodKind
+        if (period := period_of(settings, kind)) and (start := max(period.start, resumes_at)) > time
+    }
 
 
 def _use_bucket(bucket: Bucket, cluster: bytes) -> dict[str, str] | None:

@@ -45,6 +45,7 @@ from bulletin.core.board.reading.selections import (
     ClassList,
     ClockRange,
     ExpiringPosts,
+    ExpiringStreams,
     ForUser,
     HomeSections,
     Listed,
@@ -69,7 +70,7 @@ from bulletin.storage.indexes.search_index import IndexEntry, SearchIndex
 from bulletin.storage.indexes.unread_queries import unread_state
 from bulletin.storage.sql.author_scans import recent_posts, scan_posts
 from bulletin.storage.sql.clock_order import posts_in_range
-from bulletin.storage.sql.expiring_posts import count_expiring
+from bulletin.storage.sql.expiring_posts import count_expiring, find_expiring
 from bulletin.storage.sql.history import add_quoted, unread_by_sender
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.people import run_people_query
@@ -121,6 +122,7 @@ def needs_index(query: SearchQuery) -> bool:
         | ClockRange
         | ReceivedSince
         | ExpiringPosts
+        | ExpiringStreams
         | ByAuthors
         | PartnersOf
         | ClassList,
@@ -179,6 +181,7 @@ def run_query(
             | ClockRange()
             | ReceivedSince()
             | ExpiringPosts()
+            | ExpiringStreams()
             | ByAuthors()
             | PartnersOf()
             | ClassList()
@@ -201,6 +204,9 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
         case ExpiringPosts():
             with transaction(tables):
                 return count_expiring(tables, query.selection)
+        case ExpiringStreams():
+            with transaction(tables):
+                return find_expiring(tables, query.selection)
         case ByAuthors():
             with transaction(tables):
                 return scan_posts(tables, query.selection, query)

@@ -24,7 +24,8 @@ from bulletin.storage.indexes.search_index import SearchIndex
 from bulletin.storage.sql import uncounted
 from bulletin.storage.sql.history import read_page
 from bulletin.storage.sql.parent_authors import with_parent_authors
-from bulletin.storage.sql.tables import read_posts
+from bulletin.storage.sql.people import inboxes_written_by
+from bulletin.storage.sql.tables import read_posts, read_stream
 
 LATEST_MAX: Final = 20
 """The number of private conversations, and of groups, whose last post is returned."""
@@ -236,15 +237,18 @@ def _unread_reminders(tables: apsw.Connection, inbox: int, user: str, read: int)
 
 def _latest(tables: apsw.Connection, state: UnreadState, clocks: dict[str, int]) -> Iterator[Post]:
     """Yield the last post of recent conversations. ``clocks`` has that of each sender's last message."""
-    user = state.mentions.user
-    for name, inbox in state.inboxes.items():
+    user, inboxes = state.mentions.user, dict(state.inboxes)
+    if state.finds_recipients:
+        unknown = set(inboxes_written_by(tables, user)).difference(inboxes.values())
+        inboxes |= {head.name: number for number in unknown if (head := read_stream(tables, number))}
+    for name, inbox in inboxes.items():
         sent: Any = tables.execute(_LAST_SENT, (inbox, user)).get
         if sent:
             clocks[name] = max(sent, clocks.get(name, 0))
     partners = (name for name in clocks if name != user and name not in state.erased)
     for name in islice(sorted(partners, key=clocks.__getitem__, reverse=True), LATEST_MAX):
         query = PageQuery(StreamKind.INBOX, user, name, None, None, 1, skipped=state.bulk_deleted)
-        yield from read_page(tables, query, state.inboxes).posts
+        yield from read_page(tables, query, inboxes).posts
     if state.erased:
         query = PageQuery(StreamKind.INBOX, user, ERASED_NAME, None, None, 1, receivers=state.erased)
         yield from read_page(tables, query, {}).posts

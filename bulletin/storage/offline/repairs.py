@@ -26,6 +26,7 @@ import attrs
 
 from bulletin.core.board.failures import CommandFailed
 from bulletin.core.board.handlers.dates import restart_grace
+from bulletin.core.board.handlers.periods import has_period
 from bulletin.core.board.interruptions import stop_restored_posts
 from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.settings import TRASHED
@@ -128,7 +129,8 @@ def replay_and_repair(
 
 def _finish(tables: apsw.Connection, board: StateMachine, now: float) -> None:
     """Make the changes that every recovery makes, and write all changes to the tables."""
-    if board.settings.by_subject(TRASHED):  # The operator may be after an item that has just expired.
+    # The operator may be after something that has just expired.
+    if board.settings.by_subject(TRASHED) or has_period(board.settings):
         restart_grace(board.settings, now)
     stop_restored_posts(board.settings)
     if board.rows:

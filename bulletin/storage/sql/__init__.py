@@ -7,7 +7,7 @@
     history, clock_order         pages of one stream; several streams, ordered by their Lamport clocks
     parent_authors, uncounted    whom replies answer; the posts that don't count as unread
     author_scans, people         finds posts by author without the index; slow queries about people
-    expiring_posts               counts the posts that a retention limit would remove
+    expiring_posts               finds and counts the posts that a retention limit would remove
     snapshots                    creates, receives and installs snapshots
     log_replay, load_check       loads the state machine; finds the rows that would prevent that
     stored_history               reads what tells whether two copies have the same history

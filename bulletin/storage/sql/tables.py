@@ -312,6 +312,7 @@ def remove_posts(connection: apsw.Connection, number: int, seq: int) -> list[byt
         )
     for table in ("posts", "changed"):
         connection.execute(f"DELETE FROM {table} WHERE key > ? AND key <= ?", (first, key))
+    connection.execute("DELETE FROM conversations WHERE inbox = ? AND seq <= ?", (number, seq))
     pieces: Any = connection.execute(
         "DELETE FROM pieces WHERE key > ? AND key <= ? RETURNING hash", (first, key)
     )

@@ -182,6 +182,39 @@ test('the messages of an unopened conversation are saved, and follow deletions',
   assert.deepEqual(saved(), { 1: 'text', 2: 'text', 3: 'deleted', 4: 'text' });
 });
 
+const DAY = 86_400;
+const PERIOD = { prazo_privadas: 30, prazo_privadas_desde: 100 * DAY };
+
+test('a private message leaves the copy by its age, once the period has taken effect', async (t) => {
+  const wait = setUp(t);
+  t.mock.timers.setTime(99_000 * DAY);
+  const { store } = openTab(t);
+  store.apply({ event: 'board', settings: PERIOD });
+  receive(store, message(1), { ...message(2), recebido: 80 * DAY }, post(10));
+  await wait();
+  assert.deepEqual(saved(), { 1: 'text', 2: 'text', 10: 'text' });
+  t.mock.timers.setTime(101_000 * DAY);
+  store.signal({ event: 'counts' });
+  await wait();
+  assert.deepEqual(saved(), { 2: 'text', 10: 'text' });
+});
+
+test('a copy that opens offline lacks the messages that have expired since it was saved', async (t) => {
+  const wait = setUp(t);
+  t.mock.timers.setTime(99_000 * DAY);
+  const { store } = openTab(t);
+  store.apply({ event: 'board', settings: PERIOD });
+  receive(store, message(1));
+  await wait();
+  for (const [day, expected] of [[99.5, [1]], [101, []]]) {
+    t.mock.timers.setTime(1000 * day * DAY);
+    const offline = new Store(store.user, newStorage());
+    await new OfflineCopy(offline, new Follower(offline, assert.fail), new HomeState(offline)).restore();
+    const kept = offline.recent.find('@Zé Sá Jr')?.items ?? [];
+    assert.deepEqual([kept, [...offline.latest.values()]].map((posts) => posts.map(({ seq }) => seq)), [expected, expected]);
+  }
+});
+
 test('busy channels evict neither opened conversations nor private messages', () => {
   const store = newStore(9);
   store.recent.keep('#Área 1', { items: [post(9)], atEnd: true });

@@ -44,6 +44,7 @@ from bulletin.core.operations.people_replies import (
     Person,
     PostsDeleted,
 )
+from bulletin.core.operations.periods import PeriodPreview
 from bulletin.core.operations.public_channels import PublicChannel, PublicChannelList
 from bulletin.core.operations.push import PushKey, PushTested
 from bulletin.core.operations.receipts import SeenBy
@@ -185,6 +186,7 @@ EXAMPLES = {
         (TrashedItem("calc", "", True, "", ("calc",), 2, 9, 0, "ana", 2e9, 3e9, True, False, 1e9, 7),)
     ),
     Consequences: Consequences(True, True, 9, 2, ("eva",), ("gil",)),
+    PeriodPreview: PeriodPreview(1.8e9, 12, 5000),
     MovePreview: MovePreview(("ana",), ("bia",)),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
     ClassListRead: ClassListRead(

@@ -10,7 +10,7 @@ from bulletin.roles.web.service import PAGE_DIRECTORY
 
 PAGE = b'<script type="module" src="start.js"></script>'
 
-FIRST_VISIT_BYTES_MAX = 252_050
+FIRST_VISIT_BYTES_MAX = 252_500
 """For the HTML, scripts and styles. ``benchmarks.page_load`` also counts API replies, headers and icons."""
 
 

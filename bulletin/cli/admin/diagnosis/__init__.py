@@ -16,5 +16,6 @@ The checks that also raise alerts are in :mod:`bulletin.monitoring.checks`.
     clocks          the clocks agree
     erasures        every erasure was finished
     keys            only the board's own roles can join it
+    periods         no period of ``expire`` is about to delete posts
     room            there is room on the disks and under the board-wide limits
 """

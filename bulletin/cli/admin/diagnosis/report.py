@@ -10,6 +10,7 @@ from bulletin.cli.admin.diagnosis.copies import check_copies
 from bulletin.cli.admin.diagnosis.erasures import check_erasures
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.keys import check_keys
+from bulletin.cli.admin.diagnosis.periods import check_periods
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
 from bulletin.cli.output import name_list
@@ -49,6 +50,7 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
     verdicts = [verdict for check in checks for verdict in check(evidence)]
     verdicts += check_keys(evidence.cluster)
     verdicts += check_date(evidence.probe)
+    verdicts += check_periods(evidence.probe)
     verdicts += check_reports(evidence.probe, name_list)
     verdicts += check_classes(evidence.probe)
     verdicts += check_erasures(evidence.probe)

@@ -23,7 +23,7 @@ RECORD_INTERVAL_SECONDS: Final = 3600.0
 
 GAP_SECONDS: Final = 4 * DAY
 GRACE_SECONDS: Final = 7 * DAY
-"""After more than `GAP_SECONDS` without a record, the trash and kept reports get this much running time."""
+"""After more than `GAP_SECONDS` without a record, the trash, kept reports and periods wait this much running time."""
 
 DOUBTFUL_GAP_SECONDS: Final = 100 * DAY
 """A longer gap needs the operator's confirmation. Summer holidays are shorter."""
@@ -35,7 +35,7 @@ def is_date_doubtful(settings: BoardSettings, time: float) -> bool:
 
 
 def remaining_grace(settings: BoardSettings, time: float) -> float:
-    """Return for how many more seconds of running time the trash and kept reports must not expire."""
+    """Return for how many more seconds of running time the trash, kept reports and periods must wait."""
     stored = settings.get(TRUSTED_DATE)
     if stored is None:
         return 0.0
@@ -47,7 +47,7 @@ def remaining_grace(settings: BoardSettings, time: float) -> float:
 
 
 def restart_grace(settings: BoardSettings, time: float) -> None:
-    """Give the trash a whole grace. A recorded date stays, so that a wrong ``time`` is still noticed."""
+    """Begin a whole grace. A recorded date stays, so that a wrong ``time`` is still noticed."""
     stored = settings.get(TRUSTED_DATE)
     settings.set(TRUSTED_DATE, "", "", TrustedDate(stored.time if stored else time, GRACE_SECONDS))
 

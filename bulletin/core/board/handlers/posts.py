@@ -34,6 +34,8 @@ from bulletin.core.board.settings import (
     LAST_DELETED,
     OPEN,
     POLL,
+    READ_GENERATION,
+    READ_POSITION,
     REPORT,
     THREADED,
     USER_SHARE,
@@ -329,11 +331,22 @@ def record_deletions(settings: BoardSettings, actor: Actor, stream: str, seqs: S
 
 
 def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
-    """Purge a channel's posts up to the number ``last``."""
+    """Purge a channel's or an inbox's posts up to the number ``last``."""
     purged_seq = board.settings.posts.purged_seq(stream.name)
     board.mark_purged(stream, last)
     remove_dependents(board, stream.name, purged_seq, last)
     forget_expired_askers(board.settings, stream.name, last)
+    if stream.kind is StreamKind.INBOX:
+        _forget_partners(board, stream.name, last)
+
+
+def _forget_partners(board: BoardState, user: str, last: int) -> None:
+    """Remove a user's read positions among purged messages, because their keys name the other people."""
+    settings = board.settings
+    for partner, seq in sorted(settings.get_all(READ_POSITION, user).items()):
+        if seq <= last and board.has_inbox(partner):
+            settings.set(READ_POSITION, user, partner, None)
+            settings.discard(READ_GENERATION, user, partner)
 
 
 def _withdraw_acceptance(board: BoardState, revision: int, channel: str, seq: int) -> None:

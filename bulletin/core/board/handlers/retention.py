@@ -5,6 +5,7 @@ from bulletin.core.board.batches import ROW_COST, Budget
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.periods import period_kind_of, period_of
 from bulletin.core.board.handlers.posts import purge_posts
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import StreamHead
@@ -14,9 +15,13 @@ from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 
 
-def retention_limits(settings: BoardSettings, channel: str) -> list[int | None]:
-    """Return a channel's limits in days and in posts."""
-    return [settings.get(KEEP_DAYS, channel), settings.get(KEEP_POSTS, channel)]
+def retention_limits(settings: BoardSettings, stream: StreamHead, time: float) -> list[int | None]:
+    """Return the limits in days and in posts that a channel or an inbox has at a time."""
+    days = settings.get(KEEP_DAYS, stream.name)
+    period = period_of(settings, period_kind_of(settings, stream))
+    if period is not None and period.start <= time:
+        days = min(days or period.days, period.days)
+    return [days, settings.get(KEEP_POSTS, stream.name)]
 
 
 def strip_post(board: BoardState, stream: str, seq: int, budget: Budget) -> bool:
@@ -31,7 +36,7 @@ def strip_post(board: BoardState, stream: str, seq: int, budget: Budget) -> bool
 
 
 def purge_batch(board: BoardState, stream: StreamHead, last: int, budget: Budget) -> bool:
-    """Purge a channel's oldest posts up to the number ``last``, and return whether the budget sufficed."""
+    """Purge a stream's oldest posts up to the number ``last``, and return whether the budget sufficed."""
     stripped = purged = board.settings.posts.purged_seq(stream.name)
     while stripped < last and strip_post(board, stream.name, stripped + 1, budget):
         stripped += 1
@@ -41,12 +46,11 @@ def purge_batch(board: BoardState, stream: StreamHead, last: int, budget: Budget
 
 
 def _remove_expired_posts(board: BoardState, actor: Actor, change: SettingChange) -> None:
-    channel, last = change.subject, change.value
-    stream = board.streams.by_name[channel]
-    if not isinstance(last, int) or not board.settings.posts.purged_seq(channel) < last <= stream.seq:
+    stream, last = board.streams.by_name[change.subject], change.value
+    if not isinstance(last, int) or not board.settings.posts.purged_seq(stream.name) < last <= stream.seq:
         raise Refusal(Code.NO_SUCH_POST, "valor")
     # A limit may have been raised since the leader chose the posts. The leader then chooses again.
-    if change.limits not in (None, retention_limits(board.settings, channel)):
+    if change.limits not in (None, retention_limits(board.settings, stream, actor.time)):
         return
     if actor.revision >= Gate.DELETION_IN_BATCHES:
         purge_batch(board, stream, last, Budget(board))

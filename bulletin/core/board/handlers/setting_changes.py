@@ -31,14 +31,25 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module re
     webhooks,
 )
 from bulletin.core.board.setting_rules import Key
-from bulletin.core.board.settings import RULES
+from bulletin.core.board.settings import PURGED, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
+
+
+def _is_expiry(actor: Actor, change: SettingChange) -> bool:
+    """Return whether the leader purges posts. No other change reaches an inbox or a whole group."""
+    return (
+        change.setting == PURGED
+        and actor.auth is AuthMethod.ADMINISTRATOR
+        and actor.revision >= Gate.PRIVATE_POSTS_EXPIRE
+    )
 
 
 def _check_names(board: BoardState, actor: Actor, _command: Command, change: SettingChange) -> None:
     """Refuse to change a setting of a channel or a user that does not exist."""
     rule, subject, which = RULES[change.setting], change.subject, change.which
+    if _is_expiry(actor, change) and board.has_inbox(subject):
+        return
     if subject and rule.of_channel and not board.has_channel(subject):
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
     if rule.of_channel:
@@ -57,7 +68,7 @@ def _check_names(board: BoardState, actor: Actor, _command: Command, change: Set
 
 def _may_change(settings: BoardSettings, actor: Actor, _command: Command, change: SettingChange) -> bool:
     rule = change_rule_of(change.setting)
-    if settings.groups.is_group(change.subject):
+    if settings.groups.is_group(change.subject) and not _is_expiry(actor, change):
         return rule.is_leaving(actor, change) and actor.auth is AuthMethod.TOKEN
     if has_admin_rights(settings, actor.user, actor.auth):
         return True

@@ -48,7 +48,7 @@ class PageQuery:
         are selected.
     :param hidden_inbox: the owner of an inbox that the reader may not read, which is left out of the
         conversation; or empty.
-    :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
+    :param gone: the ``seq`` of the last post that was purged from the stream, or 0. A conversation has none.
     :param with_quotes: whether to fill in :attr:`HistoryPage.quoted`.
     :param skips_bulk_deleted: whether to leave out bulk-deleted posts. Outside conversations, one that ends
         the selected range is returned in addition to ``limit``.
@@ -82,7 +82,7 @@ class HistoryPage:
 
     :param posts: the posts, oldest first.
     :param more: whether further posts follow this page in the direction of paging (to newer or older posts).
-    :param gone: the sequence number up to which the channel's old posts were purged, or 0 if none were.
+    :param gone: the sequence number up to which the stream's old posts were purged, or 0 if none were.
     :param filters: the filters in the text of a search.
     :param quoted: on request, excerpts of the posts outside this page that its posts reply to.
     :param is_incomplete: whether the server's search index was behind, so that posts may be missing.
@@ -118,6 +118,19 @@ class ExpiryCounts(HistoryPage):
 
     total: int = 0
     expiring: int = 0
+
+
+@value
+class ExpiringRanges(HistoryPage):
+    """The result of `ExpiringStreams`, with its ``cursor``.
+
+    :param ends: the number of each stream that has such posts, and the ``seq`` of the last one.
+    :param count: how many of them are not deleted.
+    """
+
+    ends: tuple[tuple[int, int], ...] = ()
+    count: int = 0
+    cursor: int = 0
 
 
 @value

@@ -145,6 +145,19 @@ class ExpiringPosts:
 
 
 @value
+class ExpiringStreams:
+    """Finds the posts of some channels and inboxes that were received before ``kept_since``.
+
+    :param streams: as in `ReceivedSince`.
+    :param cursor: the number of the stream after which the next query continues, or 0 if this is the last.
+    """
+
+    kept_since: float = attrs.field(eq=False)
+    streams: tuple[tuple[int, int, Ranges], ...] = attrs.field(eq=False)
+    cursor: int = attrs.field(eq=False)
+
+
+@value
 class ByAuthors:
     """Selects some users' undeleted posts among a limited number of rows after the key ``after``."""
 
@@ -233,6 +246,8 @@ class UnreadState:
     :param erased: the `PageQuery.receivers` of the conversation with erased users.
     :param display_name: the user's display name. If it is empty, `UnreadPosts` lacks `named` and `to_all`.
     :param with_replies: whether `UnreadPosts` has `replies`.
+    :param finds_recipients: whether to add the inboxes to which the user has written. A purge of the user's
+        own inbox removes the positions by which they are otherwise known.
     """
 
     mentions: ForUser
@@ -245,6 +260,7 @@ class UnreadState:
     erased: Container[str] = attrs.field(default=(), eq=False)
     display_name: str = ""
     with_replies: bool = False
+    finds_recipients: bool = False
 
 
 @value
@@ -309,6 +325,7 @@ Selection = (
     | HomeSections
     | ReceivedSince
     | ExpiringPosts
+    | ExpiringStreams
     | ByAuthors
     | PartnersOf
     | ClassList

@@ -31,9 +31,9 @@ class Posts:
         """The users who have marked a thread as unread, by its first post's key."""
         store.watch(MARKED_UNREAD, self._index_mark)
 
-    def purged_seq(self, channel: str) -> int:
-        """Return the ``seq`` of the last post that was purged from a channel, or 0."""
-        purge = self._store.get(PURGED, channel)
+    def purged_seq(self, stream: str) -> int:
+        """Return the ``seq`` of the last post that was purged from a stream, or 0."""
+        purge = self._store.get(PURGED, stream)
         return 0 if purge is None else purge.seq
 
     def bulk_deleted(self, stream: str) -> Ranges:

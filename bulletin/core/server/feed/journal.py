@@ -71,7 +71,7 @@ _OF_PROFILE: Final = frozenset({PASSWORD, DISPLAY_NAME, PROFILE, MAY_INVITE, GUE
 _BULKY: Final = frozenset(
     {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, *QUESTION_STATE}
 )
-"""A channel's deletion can remove more of these values than the journal holds, and no listener needs them."""
+"""Deleting a channel or purging inboxes can remove more of these than the journal holds. No listener needs them."""
 
 
 class Kind(IntEnum):  # A plain Enum computes its hash in Python.
@@ -163,7 +163,7 @@ class Journal:
         rows = tuple(
             row for row in outcome.rows if type(row) is not SettingRow or row.setting not in _BOOKKEEPING
         )
-        if any(type(row) is SettingRow and row.setting == DELETING for row in rows):
+        if any(map(self._removes_in_bulk, rows)):
             rows = tuple(row for row in rows if not (type(row) is SettingRow and row.setting in _BULKY))
         changed = dict.fromkeys((row.setting, row.subject) for row in rows if type(row) is SettingRow)
         # A post takes its reactions with it. There may be more of them than the journal holds.
@@ -188,6 +188,12 @@ class Journal:
                 self._put(change, index)
         reclassified = [subject for setting, subject in changed if setting in (PRIVATE, REMOVED)]
         self._record_withdrawals(index, created + reclassified)
+
+    def _removes_in_bulk(self, row: Row) -> bool:
+        """Return whether a row belongs to a channel's deletion, or to the purge of an inbox."""
+        if type(row) is PurgeRow:
+            return self._streams.by_number(row.number).kind is StreamKind.INBOX
+        return type(row) is SettingRow and row.setting == DELETING
 
     def _record_withdrawals(self, index: int, names: list[str]) -> None:
         """Record which of these channels have stopped being public."""
@@ -234,7 +240,7 @@ class Journal:
         elif rule.of_channel and subject:
             is_channel = (
                 self._streams.by_name[subject].kind is StreamKind.CHANNEL
-            )  # the pieces of a file are purged, too
+            )  # inboxes and the pieces of a file are purged, too
             candidates = {
                 Change(Kind.CHANNEL, subject): is_shown
                 or (is_channel and setting in (PINNED, PURGED, BULK_DELETED)),

@@ -22,6 +22,7 @@ The resolvers, by subject::
     bot_queries, grant_queries           bots; a user's bots, webhooks and links
     webhook_queries, removal_queries     webhooks; the effects of removing somebody
     consequence_queries                  the effects of changing a channel's privacy or retention
+    period_queries                       the posts that are older than one of the operator's periods
     public_channel_queries               the public channels that people can browse
     handle_queries                       the people of a handle, such as ``@oncall``
     sso_queries                          single sign-on

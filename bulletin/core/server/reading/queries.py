@@ -147,17 +147,15 @@ def _may_read(board: StateMachine, request: Request, kind: StreamKind, stream: s
 
 def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
     """Check that a history query's channel or users exist, and make it skip posts purged as too old."""
-    if query.kind is StreamKind.FILE:  # only the server's own reads can name a file
-        return attrs.evolve(query, gone=board.settings.posts.purged_seq(query.stream))
-    if query.kind is StreamKind.CHANNEL:
-        if not board.has_channel(query.stream):
-            raise unknown_name_refusal(board, query.kind, query.stream, "canal")
-        gone = board.settings.posts.purged_seq(query.stream)
-        return attrs.evolve(query, gone=gone) if gone else query
-    for name, field in ((query.stream, "user"), (query.partner, "com")):
-        if name is not None and not board.has_inbox(name):
-            raise unknown_name_refusal(board, query.kind, name, field)
-    return query
+    if query.kind is StreamKind.CHANNEL and not board.has_channel(query.stream):
+        raise unknown_name_refusal(board, query.kind, query.stream, "canal")
+    if query.kind is StreamKind.INBOX:
+        for name, field in ((query.stream, "user"), (query.partner, "com")):
+            if name is not None and not board.has_inbox(name):
+                raise unknown_name_refusal(board, query.kind, name, field)
+    # In a conversation, the number would tell one side how many messages the other has received.
+    gone = board.settings.posts.purged_seq(query.stream) if query.partner is None else 0
+    return attrs.evolve(query, gone=gone) if gone else query
 
 
 @resolves(History, Askers.MEMBERS_AND_GUESTS)

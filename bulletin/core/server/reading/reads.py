@@ -70,6 +70,7 @@ from bulletin.core.server.reading import (
     home_queries,  # noqa: F401 - they declare resolvers
     import_queries,  # noqa: F401 - they declare resolvers
     people_queries,  # noqa: F401 - they declare resolvers
+    period_queries,  # noqa: F401 - they declare resolvers
     public_channel_queries,  # noqa: F401 - they declare resolvers
     receipt_queries,  # noqa: F401 - they declare resolvers
     removal_queries,  # noqa: F401 - they declare resolvers

@@ -8,8 +8,9 @@ from bulletin.core.board.access.guests import may_open_channels
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.dates import DAY, remaining_grace
+from bulletin.core.board.handlers.retention import retention_limits
 from bulletin.core.board.handlers.trash import TRASH_SECONDS, owns_trashed
-from bulletin.core.board.settings import KEEP_DAYS, SPACE_TITLE, TITLE, TRASHED
+from bulletin.core.board.settings import SPACE_TITLE, TITLE, TRASHED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.operations.trash import TRASHED_PER_PAGE, ListTrash, TrashedItem, TrashList
@@ -47,6 +48,7 @@ def _describe(board: StateMachine, request: Request, name: str) -> TrashedItem:
     shows_title = request.user in roles or settings.spaces.space_of(name) or not trashed.was_private
     is_administrator = has_admin_rights(settings, request.user, request.auth_method)
     expires_at, grace = trashed.time + TRASH_SECONDS, remaining_grace(settings, request.time)
+    days = [retention_limits(settings, head, request.time)[0] for head in heads]
     may_reopen = trashed.was_private or may_open_channels(settings, actor_of(board, request))
     return TrashedItem(
         name=name,
@@ -64,6 +66,6 @@ def _describe(board: StateMachine, request: Request, name: str) -> TrashedItem:
         may_restore=is_administrator or (may_reopen and not trashed.by_administrator),
         deleting=settings.trash.is_deleting(name),
         last_post_at=max((head.received for head in compress(heads, counts)), default=None),
-        keep_days=min(filter(None, (settings.get(KEEP_DAYS, each) for each in channels)), default=None),
+        keep_days=min(filter(None, days), default=None),
         needs_teacher=is_space and not trashed.was_archived and lacks_teacher_once_restored(settings, name),
     )

@@ -166,6 +166,7 @@ def _unread_state(
         erased_receivers(board, request, user),
         display_name=settings.users.display_name(user) if query.named else "",
         with_replies=query.replies and settings.get(PURPOSE) == TEAM,
+        finds_recipients=request.user == user and settings.posts.purged_seq(user) > 0,
     )
 
 

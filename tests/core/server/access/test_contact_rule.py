@@ -78,7 +78,7 @@ OTHER_WRITES = {
     ),
     "needs an administrator or the operator": (
         "audit_export busiest delete_recent erase_user import_channel import_post import_user lockouts setup "
-        "keep_report sso_check sso_release sso_set"
+        "keep_report set_period sso_check sso_release sso_set"
     ),
 }
 """The operations and settings that the tables above don't try, by the reason for that."""

@@ -239,6 +239,7 @@ TABLE = (
         Row(name, {"which": "member"}, allow(NOBODY))
         for name in ("user_posts", "user_data", "accounts", "audit_export", "erase_user")
     ),
+    *(Row(name, {"kind": "private", "days": 30}, allow(NOBODY)) for name in ("set_period", "preview_period")),
     Row("check_report", {"author": "bystander"} | HERE, READ),
     Row("reports", {}, allow(ACCOUNTS)),
     Row("reports", {}, REVIEW, REASON),

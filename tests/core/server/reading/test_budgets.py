@@ -21,13 +21,17 @@ FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
 BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
 BY_OPERATOR |= {"mail_set", "mail_send", "mail_test", "mail_status"}
+BY_OPERATOR |= {"set_period", "preview_period"}
 BY_OPERATOR |= {"sso_set", "sso_check", "accounts"}
 
 WHOLE_BOARD = [
     (name, {}) for name in ("users", "channels", "people", "settings", "sso_unlinked", "accounts", "teachers")
 ] + [("public_channels", {})]
 """Without a filter, these list other people's names."""
-WHOLE_BOARD += [("preview_contact", {"contact": "colegas"})]
+WHOLE_BOARD += [
+    ("preview_contact", {"contact": "colegas"}),
+    ("preview_period", {"kind": "channels", "days": 30}),
+]
 
 SEARCH_EVERYWHERE = {"user_posts", "user_data", "delete_recent", "erase_user"}
 """Administrators' operations that look for what one person has left anywhere."""
@@ -168,6 +172,7 @@ REQUESTS = (
     ("sso_release", {"which": "aluna"}),
     ("terminal_token", {"key": "bib_" + "t" * 32}),
     ("left_posts", {"limit": 10}),
+    *((name, {"kind": "channels", "days": 30}) for name in ("preview_period", "set_period")),
     *((name, {"which": "caio"}) for name in ("user_posts", "user_data", "audit_export")),
     ("delete_recent", {"which": "caio", "everything": True}),
     *(("erase_user", {"which": "pessoa 0"} | extra) for extra in ({}, {"posts": [["geral", 4]]})),

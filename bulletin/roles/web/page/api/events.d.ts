@@ -182,6 +182,10 @@ type AccountSettings = {
   cota_canais?: SettingValues['cota_canais'];
   cota_itens?: SettingValues['cota_itens'];
   cota_usuarios?: SettingValues['cota_usuarios'];
+  prazo_privadas?: SettingValues['prazo_privadas'] | null;
+  prazo_privadas_desde?: SettingValues['prazo_privadas_desde'] | null;
+  prazo_canais?: SettingValues['prazo_canais'] | null;
+  prazo_canais_desde?: SettingValues['prazo_canais_desde'] | null;
   silenciado?: Record<string, SettingValues['silenciado']>;
   convida?: SettingValues['convida'];
   visitante?: boolean;

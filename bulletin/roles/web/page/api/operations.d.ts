@@ -79,6 +79,7 @@ interface Operations {
   present: { fields: Requests.Present; reply: Replies.Noted; safe: false };
   preview_change: { fields: Requests.PreviewChange; reply: Replies.Consequences; safe: true };
   preview_contact: { fields: Requests.PreviewContact; reply: Replies.ContactPreview; safe: true };
+  preview_period: { fields: Requests.PreviewPeriod; reply: Replies.PeriodPreview; safe: true };
   preview_removal: { fields: Requests.PreviewRemoval; reply: Replies.RemovalPreview; safe: true };
   public_channels: { fields: Requests.PublicChannels; reply: Replies.PublicChannelList; safe: true };
   publish: { fields: Requests.Publish; reply: Replies.Posted; safe: false };
@@ -107,6 +108,7 @@ interface Operations {
   set: { fields: Requests.Set; reply: Replies.Noted; safe: false };
   set_email: { fields: Requests.SetEmail; reply: Replies.Noted; safe: false };
   set_handle: { fields: Requests.SetHandle; reply: Replies.Noted; safe: false };
+  set_period: { fields: Requests.SetPeriod; reply: Replies.Noted; safe: false };
   set_profile: { fields: Requests.SetProfile; reply: Replies.Noted; safe: false };
   set_roles: { fields: Requests.SetRoles; reply: Replies.RolesChanged; safe: false };
   settings: { fields: Requests.Settings; reply: Replies.SettingsShown; safe: true };
@@ -611,6 +613,11 @@ declare namespace Requests {
     & May<'leitura', 'linearizavel' | 'local'>
     & Must<'contato' | 'contact', SettingValues['contato']>
     & May<'desde' | 'since', string>;
+  type PreviewPeriod =
+    & May<'leitura', 'linearizavel' | 'local'>
+    & Must<'tipo' | 'kind', 'private' | 'channels'>
+    & Must<'dias' | 'days', number>
+    & May<'cursor', number>;
   type PreviewRemoval =
     & May<'leitura', 'linearizavel' | 'local'>
     & May<'user', string>
@@ -798,6 +805,11 @@ declare namespace Requests {
     & Must<'nome' | 'name', string>
     & May<'membros' | 'members', string[]>
     & May<'remover' | 'remove', boolean>
+    & May<'id', string>;
+  type SetPeriod =
+    & May<'user', string>
+    & Must<'tipo' | 'kind', 'private' | 'channels'>
+    & May<'dias' | 'days', number>
     & May<'id', string>;
   type SetProfile =
     & May<'user', string>
@@ -1453,6 +1465,11 @@ declare namespace Replies {
     removed?: number;
     without_password?: number;
   }
+  interface PeriodPreview {
+    start: number;
+    deleted_posts: number;
+    cursor?: number;
+  }
   interface Person {
     nome: string;
     name: string;
@@ -2014,6 +2031,10 @@ interface SettingValues {
   posse: unknown;
   data_confiavel: unknown;
   data_confirmada: number;
+  prazo_privadas: number;
+  prazo_privadas_desde: number;
+  prazo_canais: number;
+  prazo_canais_desde: number;
   fluxos_congelados: unknown;
   apelido_congelado: unknown;
   banido_congelado: unknown;
@@ -2163,6 +2184,10 @@ type SettingName =
   | 'cota_usuarios'
   | 'registro'
   | 'data_confirmada'
+  | 'prazo_privadas'
+  | 'prazo_privadas_desde'
+  | 'prazo_canais'
+  | 'prazo_canais_desde'
   | 'apelido_congelado'
   | 'topico'
   | 'autor_topico'

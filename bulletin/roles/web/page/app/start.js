@@ -172,6 +172,12 @@ async function start() {
   startWelcome(chat.board);
   chat.loader.onIncomplete = () =>
     import('../features/inbox/indexing.js').then((module) => module.waitForIndex(chat.loader), console.warn);
+  const stopWaiting = chat.board.onChange(() => {
+    const { isLoaded, settings } = chat.board;
+    if (!isLoaded || !(settings.prazo_privadas || settings.prazo_canais)) return;
+    stopWaiting();
+    import('../features/expiry/expiry.js').then((module) => module.followPeriods(chat), console.warn);
+  });
   closeOutdatedNotifications(chat.board);
   if (isShared()) {
     disableFormHistory();

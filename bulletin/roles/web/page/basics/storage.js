@@ -123,7 +123,7 @@ export function erase(user) {
   keys.push(`saved-read/${user}`, `lowered-read/${user}`, `threads-read/${user}`, `active/${user}`, `positions/${user}`);
   keys.push(...local.keys(`anonymous-outbox/${person}/`), ...local.keys(`audience/${person}/`));
   keys.push(...local.keys(`tab/${person}/`), `notifications-offered/${user}`, `large-board/${user}`,
-    `threaded/${user}`, `marked/${user}`);
+    `threaded/${user}`, `marked/${user}`, `expiry-notice/${user}`);
   keys.push(...local.keys(`folded/${person}/`)); // left by version 1.1
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);

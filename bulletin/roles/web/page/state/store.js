@@ -12,6 +12,7 @@ import { displayName, hideDisplayNames } from '../model/names/directory.js';
 import { ERASED_CONVERSATION } from '../model/names/erased.js';
 import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
+import { DAY_SECONDS, periodDays } from '../model/periods.js';
 import { placeOf, rootOf } from '../model/places.js';
 import { Directory } from './directory.js';
 import { RecentPosts } from './offline/recent-posts.js';
@@ -97,6 +98,8 @@ export class Store {
   crowd = 0;
   /** @type {((user: string) => void) | undefined} Set by `presence.js`. */
   watchPresence;
+  /** @type {((name: string) => string) | undefined} Says when a conversation's posts expire. Set by `expiry.js`. */
+  describePeriod;
   /** @type {Map<string, Post>} The last post of recent private and group conversations. */
   latest = new Map();
   /** Whether the event stream is lost. */
@@ -238,7 +241,20 @@ export class Store {
     this.details.set(channel, { moderators: moderatorsIn(settings), pins, allowsAnonymous });
   };
 
+  /** @param {Post} post The board deletes it within a day. No event says so for a private message. */
+  isExpired = ({ channel, recebido: received }) =>
+    received < Date.now() / 1000 - DAY_SECONDS * periodDays(this.settings, !channel || this.groups.has(channel));
+
   // The offline copy
+
+  dropExpired() {
+    for (const [name, post] of this.latest) if (this.isExpired(post)) this.latest.delete(name);
+    for (const excerpt of this.recent.places.values()) {
+      // `refill` takes a new array for a sign of an event.
+      if (excerpt.items.some(this.isExpired)) excerpt.items = excerpt.items.filter((post) => !this.isExpired(post));
+      excerpt.roots &&= excerpt.roots.filter((post) => !this.isExpired(post));
+    }
+  }
 
   /** @param {Post[]} posts Those that the copy has. */
   snapshot(posts) {
@@ -264,6 +280,7 @@ export class Store {
     if (this.#isCounted) this.latest = latest;
     else this.unread.restore(unread);
     if (this.hasSettings) this.setSettings(settings); // also hides the channels that the user has lost since
+    this.dropExpired();
     this.ready = true;
     for (const event of /** @type {const} */ (['settings', 'channels'])) this.signal({ event });
   }

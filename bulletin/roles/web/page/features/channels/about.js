@@ -2,20 +2,25 @@
 // "About this channel": what every reader sees of it, and its webhooks. The forms for owners and moderators are in settings.js.
 
 import { element } from '../../basics/dom.js';
+import { periodDays } from '../../model/periods.js';
 import { uncover } from '../../widgets/panel.js';
 import { renderText } from '../conversation/log.js';
 import { openFiles } from '../files/open.js';
 import { say } from './sentences.js';
 import { Webhooks } from './webhooks.js';
 
-/** @param {ChannelSettings} settings */
-function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts, vistos_desde: receipts, total_visitantes: guests }) {
+/**
+ * @param {ChannelSettings} settings
+ * @param {number} ceiling The days of the operator's period, which the channel's own limit can only shorten.
+ */
+function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: ownDays, guardar_posts: posts, vistos_desde: receipts, total_visitantes: guests }, ceiling) {
+  const days = Math.min(ownDays ?? Infinity, ceiling);
   return [
     say(privado ? 'private' : guests ? 'publicWithGuests' : 'public'),
     ...(privado && !Object.values(roles).includes('dono') ? [say('noOwner')] : []),
     ...(arquivado ? [say('archived')] : anuncios ? [say('announcements')] : fios ? [say('threads')] : []),
     ...(receipts ? [say('readReceipts')] : []),
-    ...(days ? [say('keepDays', { number: days })] : []),
+    ...(days < Infinity ? [say('keepDays', { number: days })] : []),
     ...(posts ? [say('keepPosts', { number: posts })] : []),
   ];
 }
@@ -65,7 +70,7 @@ export class About {
       this.#topic.replaceChildren(topic ? renderText(topic, this.board, `#${channel}`)
         : element('p', { className: 'muted' }, say('noTopic')));
     }
-    this.#facts.textContent = facts(settings).join(' ');
+    this.#facts.textContent = facts(settings, periodDays(this.board.settings, Boolean(settings.grupo))).join(' ');
     this.webhooks.show(settings.pode_ganchos ? channel : '');
   }
 }

@@ -510,6 +510,7 @@ export class Conversation {
       here: name,
       handles: name[0] === '#' ? handleNames() : [],
       isGroup: board.isGroup(name),
+      period: board.describePeriod?.(name) ?? '',
       answered: (number) => this.answered(number),
       vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),
       look: (number) => this.look(number),

@@ -308,7 +308,7 @@ const mayTick = (post, context) => /\[[ xX]\] /.test(post?.message ?? '') && pos
 
 function update(child, row, context) {
   if (row.kind === 'day') patch(child, { textContent: dayName(row.time) }); // yesterday was called today
-  if (row.kind === 'beginning') patch(child, { textContent: say(context.isChannel && !context.isGroup ? 'beginChannel' : 'beginPerson', { name: context.name }) });
+  if (row.kind === 'beginning') patch(child, { textContent: say(context.isChannel && !context.isGroup ? 'beginChannel' : 'beginPerson', { name: context.name }) + context.period });
   if (row.line) {
     showThreadLine(child, row, context);
     return namePost(child);

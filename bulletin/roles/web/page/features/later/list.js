@@ -55,7 +55,7 @@ export class LiveList {
     };
     this.dialog = panel(id, title, this.body);
     this.dialog.addEventListener('close', board.onChange((change) => {
-      if (['later', 'channels', 'channel'].includes(change.event)) redraw();
+      if (['later', 'channels', 'channel', 'reloaded'].includes(change.event)) redraw();
       if (posts.expire(change) || change.event === 'later') this.refresh();
     }));
     showOnce(this.dialog);

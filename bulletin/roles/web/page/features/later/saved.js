@@ -108,7 +108,8 @@ class SavedList {
     const { board } = this;
     const { key, item, isRemoved } = slot;
     const [found, at] = [this.posts.get(item), reminderOf(board, item)?.at];
-    const post = isRemoved ? undefined : found?.post;
+    const isGone = isRemoved || (board.isOffline && found?.post && board.isExpired(found.post));
+    const post = isGone ? undefined : found?.post;
     if (found) slot.wasReadable = Boolean(found.post);
     if (!found && slot.wasReadable === undefined) return [];
     const isShownAsRemoved = isRemoved || !found;

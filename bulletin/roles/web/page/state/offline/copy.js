@@ -18,6 +18,9 @@ const FORMAT = 3; // raise it when a `snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const LOSSES = ['settings', 'channels', 'channel']; // the events that can take a channel away
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
+// Chromium stores a value above this size in a file of its own, and deletes that when the value is replaced.
+// A smaller one stays in the database's files for long, with posts that have since expired or been deleted.
+const PADDING_BYTES = 65_536;
 // A day's changes cost more than the page's load, so a crowd drops its old copies and refills them slowly.
 const CROWD_PEOPLE = 100;
 const CROWD_LAG_MAX = 1000; // log entries
@@ -31,6 +34,7 @@ const CROWD_LAG_MAX = 1000; // log entries
  * @property {ReturnType<import('../store.js').Store['snapshot']>} state
  * @property {ReturnType<import('../home/home.js').HomeState['snapshot']>} home
  * @property {RecentPosts['places']} places
+ * @property {Uint8Array} padding It is random, because the browser compresses the value.
  */
 
 /** @param {Copy} copy Offline, no refusal tells a guest that their access has ended. */
@@ -152,6 +156,7 @@ export class OfflineCopy {
     if (!cursor || this.#isWiped || !this.#maySave || !this.#isWriter()) return;
     this.#savedChannels = [...store.channels.keys()];
     store.recent.trim();
+    store.dropExpired();
     let room = CHARACTERS_MAX;
     const fitting = store.recent.ranked().filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
     const posts = fitting.flatMap(([, { items }]) => items);
@@ -168,6 +173,7 @@ export class OfflineCopy {
       state: store.snapshot([...posts, ...onHome]),
       home,
       places: new Map(fitting.reverse()),
+      padding: crypto.getRandomValues(new Uint8Array(PADDING_BYTES)),
     };
     this.hasFailed = !(await database.set(KEY, copy));
     // the previous copy may have posts that were deleted since
