@@ -153,3 +153,5 @@ class HeldUpgradeTests(SynchronousTestCase):
         self.assertEqual(reply["motivo"], "atualizacao_pendente")
         board.do("root", "set", **change)
         board.do("eva", "history", channel="geral")
+        board.do("root", "set", setting="papel", channel="geral", which="eva", value="dono")
+        board.do("eva", "set", **change | {"value": False})

@@ -76,6 +76,13 @@ class SendingTests(LaterCase):
 
     def test_cancelled_text_leaves_the_log(self):
         self.done("unschedule", **self.bia, number=self.schedule(self.bia, "um engano"))
+        self.wait_until_the_log_forgets_the_mistake()
+
+    def test_replaced_text_leaves_the_log(self):
+        self.done("reschedule", **self.bia, number=self.schedule(self.bia, "um engano"), message="certo")
+        self.wait_until_the_log_forgets_the_mistake()
+
+    def wait_until_the_log_forgets_the_mistake(self):
         files = self.cluster.leader.disk.files
         self.cluster.until(
             lambda: all(b"um engano" not in files.content(each) for each in files.numbers()), 2000
@@ -151,6 +158,7 @@ class RefusalTests(LaterCase):
             ("fuso", {"weekly": True, "time_zone": "Marte/Olimpo"}),
             ("um_destino", {"dst": "ana"}),
             ("canal_inexistente", {"channel": "nenhum"}),
+            ("canal_inexistente", {"channel": "bia"}),
             ("anonima_agendada", {"anonymous": True}),
             ("anonima_agendada", {"reply": 2}),
             ("semanal_com_arquivos", {"files": [{"id": PHOTO, "name": "a"}], **WEEKLY}),
@@ -161,6 +169,20 @@ class RefusalTests(LaterCase):
             usual = self.bia | HERE | {"message": "oi", "at": self.now + HOUR}
             self.assertEqual(self.reason("schedule", **usual | fields), reason, fields)
         self.assertEqual(self.waiting(self.bia), [])
+
+    def test_only_its_author_changes_cancels_or_sends_a_post(self):
+        number = self.schedule(self.bia)
+        before = self.waiting(self.bia)
+        for operation in "reschedule", "unschedule", "send_scheduled":
+            self.assertEqual(self.reason(operation, **self.ana, number=number), "nao_agendada")
+            self.assertEqual(self.reason(operation, user="caio", number=number), "nao_autorizado")
+        self.assertEqual((self.waiting(self.bia), self.posts()), (before, []))
+
+    def test_full_board_takes_an_edit_but_no_new_post(self):
+        number = self.schedule(self.bia)
+        self.change("limite_itens", 1)
+        self.refused("cheio", "schedule", **self.bia, **HERE, message="oi", at=self.now + HOUR)
+        self.done("reschedule", **self.bia, number=number, message="boa tarde")
 
     def test_limits_count_posts_and_bytes_and_an_edit_only_its_growth(self):
         self.patch(scheduling, "POSTS_PER_USER_MAX", 2)
@@ -216,6 +238,13 @@ class RefusalTests(LaterCase):
         for service, fields in ("send_scheduled", {}), ("reschedule", {"at": self.now + 5}):
             self.assertEqual(self.reason(service, **self.bia, number=number, **fields), "canal_apagado")
         self.assertEqual((self.posts(), len(self.notes(self.bia))), ([], 1))
+
+    def test_logging_out_everywhere_does_not_free_a_post_of_its_deleted_channel(self):
+        number = self.schedule(self.bia)
+        self.change("removido", **HERE)
+        self.done("channel", **self.ana, **HERE)
+        self.done("end_logins", **self.bia)
+        self.assertEqual(self.reason("send_scheduled", **self.bia, number=number), "canal_apagado")
 
     def test_problem_names_either_a_reason_or_a_code(self):
         self.assertEqual(CODE_BY_WIRE_NAME.keys() & REASON_BY_WIRE_NAME.keys(), set())
@@ -313,6 +342,15 @@ class FileTests(LaterCase):
         self.done("reschedule", **self.bia, number=number, files=[])
         self.refused("arquivo_inexistente", "download", **self.bia, file=PLAN)
 
+    def test_note_to_oneself_carries_only_ones_own_file(self):
+        self.done("upload", **self.bia, file=PLAN, size=3, part=1, data="YWJj")
+        note = {"message": "ler", "at": self.now + 60, "files": [{"id": PLAN, "name": "a.txt"}]}
+        self.refused("arquivo_inexistente", "schedule", **self.ana, dst="ana", **note)
+        self.done("schedule", **self.bia, dst="bia", **note)
+        self.skip_to(note["at"])
+        self.assertEqual([file["id"] for file in self.notes(self.bia)[0]["arquivos"]], [PLAN])
+        self.assertEqual(self.done("download", **self.bia, file=PLAN)["partes"], ["YWJj"])
+
     def test_waiting_file_outlasts_retention_eviction_and_cancelling_until_its_post_is_cancelled(self):
         numbers = []
         for file in PHOTO, PLAN:
@@ -387,6 +425,18 @@ class DateTests(LaterCase):
         self.cluster.run(30)
         self.assertEqual(self.waiting(self.bia)[0]["at"], first)
 
+    def test_corrected_date_leaves_a_distant_post_alone(self):
+        start = round(self.now)
+        self.schedule(self.bia, at=start + 100 * DAY)
+        before = self.waiting(self.bia)
+        self.skip_to(start + 60 * DAY)
+        self.cluster.ahead -= 60 * DAY
+        for server in self.cluster.alive:
+            server.kill()
+        self.cluster.start(*self.cluster.servers)
+        self.cluster.run(30)
+        self.assertEqual(self.waiting(self.bia), before)
+
     def test_nothing_is_accepted_while_the_date_awaits_its_confirmation(self):
         self.skip_to(self.now + 120 * DAY)
         post = HERE | {"message": "oi", "at": self.now + 60}
@@ -454,6 +504,11 @@ class PersonalDataTests(LaterCase):
         self.assertEqual((post["dst"], post["stopped"]), (ERASED_NAME, True))
         self.assertNotIn("bia", note["message"])
         self.refused("usuario_inexistente", "send_scheduled", **self.ana, number=number)
+
+    def test_erasure_leaves_a_typed_link_as_it_is(self):
+        self.schedule(self.ana, "#@bia/1")
+        self.erase("bia")
+        self.assertEqual([post["message"] for post in self.waiting(self.ana)], ["#@bia/1"])
 
     def test_removed_author_posts_nothing(self):
         self.schedule(self.bia)
