@@ -40,7 +40,7 @@ STEP_TIMEOUT_SECONDS: Final = 3.0
 RETRY_SECONDS: Final = 1.0
 
 
-async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPost) -> Findings:
+async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPost, time: float) -> Findings:
     """Return the findings that the post would have if its author sent it now."""
     if post.inbox:
         return NO_FINDINGS
@@ -50,7 +50,7 @@ async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPo
     if "@" not in post.text:
         return found
     mentions = find_mentions(post.text, board.names, REVISION_OF_LEVEL[board.level])
-    users = mentioned_users(board.settings, mentions, post.stream, post.due)
+    users = mentioned_users(board.settings, mentions, post.stream, time)
     return attrs.evolve(found, mentions=users, mentions_all=mentions.everyone)
 
 
@@ -117,7 +117,7 @@ class Deliveries:
                 if key:
                     post = board.settings.get_all(SCHEDULED, user)[key]
                     draft = self._delivery(user, key, post)
-                    findings = await inspect_waiting(request, board, post)
+                    findings = await inspect_waiting(request, board, post, self._time.read(now()))
                 else:
                     draft, findings = self._report(board, user), NO_FINDINGS
                 await self._requests.command(request, now(), draft, deduplicate=False, findings=findings)

@@ -112,7 +112,8 @@ async def _inspect_sent(context: RequestContext, draft: Draft) -> Findings:
     if post is None:
         return NO_FINDINGS
     next_due = max(post.due, next_time(post.weekly, context.time())) if post.weekly else 0.0
-    return attrs.evolve(await inspect_waiting(request, board, post), posts=(post.version, next_due))
+    findings = await inspect_waiting(request, board, post, context.time())
+    return attrs.evolve(findings, posts=(post.version, next_due))
 
 
 async def _owner(context: RequestContext, query: Query) -> str:

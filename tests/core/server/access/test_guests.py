@@ -2,7 +2,9 @@
 
 import re
 
+from bulletin.core.board.handlers import role_settings
 from bulletin.core.board.settings import TRUSTED_DATE
+from bulletin.core.errors import Reason
 from bulletin.core.server import dates
 from bulletin.core.server.push import expired_logins
 from tests.core.server.access.guest_case import GUEST_KEY, JOIN_KEY, MEMBER_KEY, GuestCase
@@ -45,6 +47,18 @@ class LinkTests(GuestCase):
         self.assertEqual(self.channels_of("eva"), {"project"})
         self.assertEqual(self.do("eva", "settings")["settings"]["visitante_ate"], until)
         self.assertEqual(self.do("bia", "settings", channel="project")["settings"]["visitantes"], ["eva"])
+
+    def test_audit_log_names_who_has_invited_a_guest(self):
+        self.invite_guest("eva", "project")
+        entries = self.do("root", "settings", log=True)["settings"]["registro"]
+        marks = [(each["user"], each["qual"]) for each in entries if each["ajuste"] == "visitante"]
+        self.assertEqual(marks, [("root", "eva")])
+
+    def test_invitation_does_not_overfill_a_channel(self):
+        self.patch(role_settings, "CHANNEL_MEMBERS_MAX", 1)
+        self.do("root", "create_link", kind="invite", key=GUEST_KEY, guest=True, channels=["project"])
+        self.refused("cheio", "login", user="eva", password="segredo", invite=GUEST_KEY)
+        self.assertNotIn("eva", self.do("root", "users")["users"])
 
     def test_invitation_names_a_renamed_channel_by_its_title(self):
         self.do(
@@ -227,6 +241,28 @@ class SightTests(GuestCase):
         self.expect("fora_do_alcance", "visitor", "message", to="ana", message="oi")
         self.do("ana", "edit", to="student", seq=seq, message="olá")
 
+    def test_public_channel_lets_its_guest_write_to_every_member_but_not_to_other_guests(self):
+        self.do("visitor", "message", to="ana", message="oi")
+        self.expect("fora_do_alcance", "visitor", "group", members=["ana", "student"])
+
+    def test_channel_in_the_trash_shows_nobody(self):
+        self.do("bia", "trash", channel="project")
+        self.assertEqual(set(self.do("visitor", "users")["users"]), {"root", "visitor"})
+        self.expect("fora_do_alcance", "visitor", "message", to="bia", message="oi")
+
+    def test_guest_without_a_channel_still_writes_notes(self):
+        self.do("bia", "set", setting="papel", channel="project", which="visitor", value=None)
+        self.do("visitor", "message", to="visitor", message="note")
+
+    def test_message_to_somebody_out_of_sight_can_be_deleted_but_not_edited(self):
+        pairs = ("visitor", "ana"), ("ana", "visitor")
+        for sender, to in pairs:
+            self.do(sender, "message", to=to, message="oi")
+        self.do("bia", "set", setting="papel", channel="project", which="visitor", value=None)
+        for sender, to in pairs:
+            self.expect("fora_do_alcance", sender, "edit", to=to, seq=1, message="something new")
+            self.do(sender, "delete", to=to, seq=1)
+
     def test_guest_handles_own_private_messages_as_a_member_does(self):
         self.do("student", "message", to="ana", message="oi")
         self.do("ana", "message", to="student", message="oi")
@@ -324,6 +360,13 @@ class DemotionTests(GuestCase):
         for setting, user in ("administrador", "bia"), ("convida", "bia"), ("visitante", "root"):
             self.expect("visitante_com_poderes", "root", "set", setting=setting, which=user, value=True)
         self.expect("nao_e_visitante", "root", "set", setting="visitante_ate", which="ana", value=1)
+
+    def test_bot_is_neither_marked_nor_promoted_apart_from_its_owner(self):
+        self.do("bia", "add_bot", name="robo", key=BOT_KEY)
+        for is_guest in True, False:
+            reply = self.send("root", "set", setting="visitante", which="robo", value=is_guest)
+            self.assertEqual(reply.get("motivo"), Reason.NOT_FOR_BOTS.word)
+            self.mark("bia")
 
     def test_undoing_a_removal_promotes_nobody(self):
         self.mark("bia")
@@ -524,6 +567,34 @@ class LaterTests(GuestCase):
             ("remind", {"channel": "project", "seq": seq}),
         ):
             self.expect("hora_apos_visita", "eva", operation, at=self.in_days(1.1), **fields)
+
+    def test_reminder_that_is_due_after_the_end_is_there_on_the_guests_return(self):
+        self.invite_guest("eva", "project")
+        self.do("eva", "schedule", dst="eva", message="note", at=self.in_days(1.1))
+        self.do("root", "set", setting="visitante_ate", which="eva", value=self.in_days(1))
+        self.skip_days(1.1)
+        self.cluster.run(15)
+        self.do("root", "set", setting="visitante_ate", which="eva", value=None)
+        [note] = self.do("eva", "history", com="eva")["messages"]
+        self.assertEqual((note["message"], self.problems("eva")), ("note", []))
+
+    def test_message_stops_if_its_recipients_access_has_ended_by_then(self):
+        self.invite_guest("eva", "project", guest_until=self.in_days(1))
+        self.do("bia", "schedule", dst="eva", message="late", at=self.in_days(1.1))
+        self.skip_days(1.1)
+        self.cluster.run(15)
+        self.assertEqual(self.problems("bia"), ["recipient_ended"])
+
+    def test_handle_reaches_a_guest_whose_access_lasts_when_the_post_is_sent(self):
+        self.invite_guest("eva", "project", guest_until=self.in_days(1))
+        self.do("root", "set_handle", name="oncall", members=["ana", "eva"])
+        post = {"channel": "project", "message": "@oncall", "at": self.in_days(1.1)}
+        early, _ = (self.do("bia", "schedule", **post)["number"] for _ in range(2))
+        self.do("bia", "send_scheduled", number=early)
+        self.skip_days(1.1)
+        self.cluster.run(15)
+        posts = self.do("bia", "history", channel="project")["messages"]
+        self.assertEqual([each["mencoes"] for each in posts], [["ana", "eva"], ["ana"]])
 
     def test_post_that_is_due_after_the_end_waits_for_a_later_date(self):
         self.invite_guest("eva", "project")
