@@ -48,6 +48,16 @@ class WebhookTests(CommandTestCase):
         self.run_command("webhook", "geral", "--name", "bia", "--yes")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "ana", "--yes", status=1), [])
 
+    def test_imported_bots_name_needs_no_confirmation_and_a_removed_persons_cannot_be_freed(self):
+        for name, source in ("CI", "s-bot"), ("edu", "s"):
+            self.board.administer("import_user", user=name, source=source, verifier="01")
+            self.board.administer("set", setting="banido", which=name, value=True)
+        [address] = self.run_command("webhook", "geral", "--name", "CI")
+        self.assertTrue(self.can_post_to(address))
+        self.run_command("webhook", "geral", "--name", "edu", status=1)
+        [advice] = self.screen.stderr_lines
+        self.assertEqual(("edu" in advice, "free" in advice), (True, False))
+
     def test_login_token_from_a_machine_with_hostname_webhook_is_not_mistaken_for_a_webhook_token(self):
         self.patch(socket, "gethostname", lambda: "webhook")
         del self.environment["BULLETIN_TOKEN"]
