@@ -37,6 +37,9 @@ class WideningTests(GuestCase):
             self.do("ana", "trash", channel=channel)
         listed = self.do("eva", "list_trash")["items"]
         self.assertEqual([each["name"] for each in listed if each.get("may_restore")], ["notes"])
+        self.assertEqual(
+            [each["may_restore"] for each in self.do("ana", "list_trash")["items"]], [True, True]
+        )
         self.do("eva", "restore", channel="notes")
         self.expect("visitante_abre_canal", "eva", "restore", channel="salaries")
         self.assertNotIn("bia", self.people_seen_by("eva"))
@@ -128,6 +131,11 @@ class ClosingTests(GuestCase):
         )
         self.close("eva")
         self.assertEqual(self.roster(), {"ana", "bia", "eva", "eva-bot"})
+
+    def test_confirming_that_a_channel_is_public_drops_no_guest(self):
+        before = self.roster()
+        self.do("bia", "set", setting="privado", channel="project", value=False)
+        self.assertEqual(self.roster(), before)
 
     def test_trash_drops_no_guest(self):
         before = self.roster()

@@ -368,6 +368,21 @@ class DemotionTests(GuestCase):
             self.assertEqual(reply.get("motivo"), Reason.NOT_FOR_BOTS.word)
             self.mark("bia")
 
+    def test_limits_pause_while_the_board_is_open_and_return_also_for_bots(self):
+        self.do("bia", "add_bot", name="robo", key=BOT_KEY)
+        self.tokens["robo"] = BOT_KEY
+        self.mark("bia")
+        for policy, reads in ("contas", True), ("convite", False):
+            self.operate("set", setting="politica", value=policy)
+            for user in "bia", "robo":
+                self.assertEqual("erro" not in self.send(user, "history", channel="salaries"), reads, user)
+
+    def test_guest_who_sets_the_board_up_anew_is_a_guest_no_longer(self):
+        self.mark("bia")
+        self.operate("create_link", kind="setup", key=MEMBER_KEY)
+        self.done("setup", user="bia", key=MEMBER_KEY, password="segredo", board_name="Lab", policy="convite")
+        self.assertFalse(self.is_guest("bia"))
+
     def test_undoing_a_removal_promotes_nobody(self):
         self.mark("bia")
         for is_removed in True, False:

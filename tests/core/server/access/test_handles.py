@@ -72,12 +72,27 @@ class ChangeTests(HandleCase):
         self.assertEqual(self.check("@oncall")["desconhecidos"], ["oncall"])
         self.do("root", "set_handle", name="oncall")
         self.assertEqual(self.people(), [])
+        self.assertEqual(self.log(), [("root", "mencoes_coletivas", each) for each in (True, None, True)])
+
+    def test_name_of_a_webhook_is_no_person_although_somebody_once_used_it(self):
+        self.operate("set", setting="politica", value="aberto")
+        self.done("login", user="alerts")
+        self.operate("set", setting="politica", value="convite")
+        self.do("bia", "create_webhook", **HERE, name="alerts", key=HOOK_KEY)
+        self.expect("usuario_inexistente", "bia", "set_handle", name="oncall", members=["alerts"])
+
+    def test_full_board_lets_people_swap_turns_but_adds_nothing(self):
+        self.operate("set", setting="limite_itens", value=1)
+        self.put("bia", "bia", "root")
+        self.expect("ajustes_demais", "bia", "set_handle", name="oncall", members=["ana", "bia", "root"])
+        self.expect("ajustes_demais", "root", "set_handle", name="design")
 
     def test_other_boards_leave_the_people_to_administrators(self):
         for setting, value, usual in (("finalidade", "escola", "equipe"), ("politica", "contas", "convite")):
             self.operate("set", setting=setting, value=value)
             self.expect("sem_permissao", "bia", "set_handle", name="oncall", members=["bia"])
             self.assertFalse(self.do("bia", "handle", name="oncall")["may_change"])
+            self.put("root", "bia")
             self.operate("set", setting=setting, value=usual)
         self.assertTrue(self.do("bia", "handle", name="oncall")["may_change"])
 
@@ -215,6 +230,12 @@ class GuestTests(HandleCase):
             for field in ("alcancados", "sem_acesso", "desconhecidos", "coletivas_vazias"):
                 self.assertEqual(with_handle.get(field), self.check(text, "gil").get(field), text)
             self.put("root", "ana", "caio")
+
+    def test_guest_is_told_whom_a_handle_reaches_beside_one_that_is_hidden(self):
+        self.put("root", name="merger")
+        report = self.check("@oncall @merger", "gil")
+        self.assertEqual((report["alcancados"], report["desconhecidos"]), (["ana", "caio"], ["merger"]))
+        self.assertFalse(report.get("coletivas_vazias"))
 
     def test_guest_in_a_handle_is_reached_only_in_their_channels(self):
         self.put("bia", "gil")

@@ -29,6 +29,17 @@ class MembershipTests(JoiningCase):
         entries = [(each["user"], each["qual"], each["valor"]) for each in self.audited()[len(before) :]]
         self.assertEqual(entries, [("ana", "caio", "membro"), ("bia", "bia", None)])
 
+    def test_every_other_change_of_ones_own_role_and_every_removal_is_audited(self):
+        self.do("bia", "channel", channel="closed", private=True)
+        self.add("bia", "ana", channel="closed")
+        self.enter("caio")
+        before = len(self.audited())
+        self.change("bia", "papel", None, which="caio")
+        self.leave("ana", "closed")
+        self.enter("root", "closed")
+        entries = [(each["user"], each["qual"], each["valor"]) for each in self.audited()[before:]]
+        self.assertEqual(entries, [("bia", "caio", None), ("ana", "ana", None), ("root", "root", "membro")])
+
     def test_only_joinable_channels_can_be_joined(self):
         for setting, closed, opened, fields in (
             ("privado", True, None, HERE),
@@ -78,6 +89,17 @@ class MembershipTests(JoiningCase):
             self.add("ana", user)
         self.assertEqual([self.own(user)["avisos"] for user in ("ana", "caio")], [{}, {"project": "nada"}])
 
+    def test_joining_and_a_promotion_keep_the_chosen_level(self):
+        self.choose("ana", "tudo")
+        self.enter("ana")
+        self.change("bia", "papel", "moderador", which="ana")
+        self.assertEqual(self.own("ana")["avisos"], {"project": "tudo"})
+
+    def test_owner_cannot_clear_the_level_of_somebody_who_has_not_joined(self):
+        self.choose("ana", "tudo")
+        self.change("bia", "papel", None, which="ana")
+        self.assertEqual(self.own("ana")["avisos"], {"project": "tudo"})
+
     def test_every_way_out_clears_the_level_the_star_and_the_arrival(self):
         self.say("hello")
         self.add("ana", "ana", "caio")
@@ -103,6 +125,22 @@ class MembershipTests(JoiningCase):
         self.assertIn("helper", self.roster())
         self.change("bia", "privado")
         self.assertEqual(self.roster(), {"bia": "dono"})
+
+    def test_bot_is_demoted_with_its_owner_and_stays_only_as_a_member(self):
+        self.add_bot("ana", "helper")
+        for user in "ana", "helper":
+            self.change("bia", "papel", "dono", which=user)
+        for role, bots_role in ("moderador", "moderador"), (None, "membro"):
+            self.change("bia", "papel", role, which="ana")
+            self.assertEqual(self.roster()["helper"], bots_role)
+
+    def test_guests_bot_leaves_with_its_owner(self):
+        self.add_bot("caio", "helper")
+        self.mark("caio")
+        self.add("bia", "caio", "helper")
+        self.change("bia", "papel", None, which="caio")
+        self.assertEqual(self.roster(), {"bia": "dono"})
+        self.expect(FORBIDDEN, "helper", "history", **HERE)
 
     def test_large_roster_is_left_out_of_events(self):
         self.patch(queries, "BRIEF_JOINED_MAX", 2)
@@ -136,6 +174,12 @@ class UnreadTests(JoiningCase):
             self.assertEqual(self.unread("ana"), (3, [call, everyone]))
             self.do("root", "set", setting=setting, value=setting == "privado", **fields)
         self.assertEqual(self.unread("ana"), (3, [call, everyone]))
+
+    def test_promotion_keeps_the_unread_posts(self):
+        self.enter("ana")
+        self.say("chatter")
+        self.change("bia", "papel", "moderador", which="ana")
+        self.assertEqual(self.unread("ana"), (1, []))
 
     def test_mark_as_unread_outranks_the_join_before_it(self):
         for _ in range(3):
@@ -246,6 +290,14 @@ class AccessTests(JoiningCase):
         self.do("bia", "restore", channel="old")
         self.assertEqual([set(promised), self.channels_of("caio")], [{"closed", "tended"}] * 2)
 
+    def test_new_guest_keeps_no_level_or_star_of_a_lost_channel(self):
+        self.enter("caio")
+        self.choose("caio", "tudo")
+        self.change("caio", "canal_favorito", which="project")
+        for is_guest in True, False:
+            self.mark("caio", is_guest=is_guest)
+        self.assertEqual([self.own("caio")[each] for each in ("avisos", "canal_favorito")], [{}, {}])
+
     def test_guest_keeps_the_channels_of_a_repeated_mark(self):
         self.invite_guest("gil", "project")
         self.mark("gil")
@@ -260,6 +312,7 @@ class BrowsingTests(JoiningCase):
         self.change("caio", "arquivado", channel="old")
         self.change("root", "para_todos", channel="avisos")
         self.change("bia", "topico", "The next release")
+        self.change("ana", "titulo", "Pay", channel="salaries")
         self.enter("caio")
         first = self.do("caio", "public_channels")
         second = self.do("caio", "public_channels", since=first["channels"][-1]["name"])
@@ -271,7 +324,7 @@ class BrowsingTests(JoiningCase):
             {
                 "avisos": {"joinable": False, "joined": True, "for_everybody": True},
                 "project": joinable | {"joined": True, "member_count": 2, "topic": "The next release"},
-                "salaries": joinable | {"joined": False, "member_count": 1},
+                "salaries": joinable | {"joined": False, "member_count": 1, "title": "Pay"},
             },
         )
 

@@ -20,6 +20,19 @@ class EveryoneCountTests(JoiningCase):
         self.do("root", "set", setting="banido", which="caio", value=True)
         self.assertEqual(self.count(), 4)
 
+    def test_guest_counts_until_the_end_of_their_access(self):
+        before = self.count()
+        self.invite_guest("gil", "project", guest_until=self.in_days(1))
+        self.assertEqual(self.count(), before + 1)
+        self.skip_days(1.1)
+        self.assertEqual(self.count(), before)
+
+    def test_removed_person_is_not_reached_by_name(self):
+        self.do("root", "set", setting="banido", which="caio", value=True)
+        self.assertEqual(
+            self.do("bia", "check_mentions", channel="project", text="@ana @caio")["reached"], ["ana"]
+        )
+
     def test_private_channel_counts_its_members(self):
         self.add("bia", "ana")
         self.change("bia", "privado")

@@ -68,6 +68,11 @@ class ChangeTests(ProfileCase):
         self.expect("sem_permissao", "helper", "set_profile", about="A person")
         self.expect("sem_permissao", "helper", "set_profile", which="ana", remove=["about"])
 
+    def test_full_board_takes_a_change_but_no_new_profile(self):
+        self.operate("set", setting="limite_itens", value=1)
+        self.do("ana", "set_profile", about="Finance")
+        self.expect("ajustes_demais", "bia", "set_profile", about="Sales")
+
     def test_muted_person_can_only_remove(self):
         self.put("silenciado", 60, which="ana")
         self.expect("silenciado", "ana", "set_profile", about="Spam")
@@ -115,6 +120,10 @@ class AbsenceTests(ProfileCase):
         self.go_away(5)
         self.do("ana", "set_profile", remove=["away_until"])
         self.assertEqual(self.pause(), chosen)
+
+    def test_absence_extends_a_shorter_pause(self):
+        self.do("ana", "set", setting="pausa", value=3600)
+        self.assertEqual(self.go_away(5), self.pause())
 
     def test_new_note_does_not_pause_resumed_notifications(self):
         until = self.go_away(5)

@@ -405,6 +405,12 @@ class LinkTests(SpaceTestCase):
         self.roles(self.ana, owners=["caio"], remove=["dora"])
         self.refused("link_invalido", "check_link", key=KEY)
 
+    def test_a_link_stays_with_an_owner_who_becomes_a_moderator(self):
+        self.link(self.bia)
+        self.roles(self.bia, owners=["dora"], moderators=["bia"])
+        [link] = self.done("links", **self.dora, space=SPACE)["links"]
+        self.assertEqual(link["creator"], "bia")
+
     def test_a_handover_does_not_revive_the_link_of_an_ended_guest(self):
         self.link(self.caio)
         self.change(self.ana, "politica", "convite")

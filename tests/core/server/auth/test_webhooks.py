@@ -113,6 +113,20 @@ class WebhookTests(WebhookTestCase):
         self.done("revoke_webhook", webhook=second, **self.owner)
         self.token("alertas")
 
+    def test_removing_a_user_silences_a_webhook_of_that_name_unless_it_is_an_imported_bot(self):
+        self.administer("import_user", user="alertas", source="slack-bot", verifier="01")
+        for name, key, error in ("caio", OTHER_KEY, "usuario_removido"), ("alertas", KEY, None):
+            self.create(name=name, key=key)
+            self.administer("set", setting="banido", which=name, value=True)
+            self.assertEqual(self.post(user=name, token=key), error)
+
+    def test_webhook_cannot_take_the_name_of_an_imported_person_or_an_erased_bot(self):
+        for name, source in ("gil", "slack"), ("alertas", "slack-bot"):
+            self.administer("import_user", user=name, source=source, verifier="01")
+        self.administer("erase_user", which="alertas")
+        for name in "gil", "alertas":
+            self.refused("nome_em_uso", "create_webhook", **self.owner, name=name, key=KEY)
+
     def test_webhook_may_have_the_name_of_its_channel(self):
         id_ = self.create(name="obras")
         self.assertIsNone(self.post(user="obras"))

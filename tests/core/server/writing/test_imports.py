@@ -1,5 +1,6 @@
 """Tests of the commands that import posts, and of what makes such posts history rather than news."""
 
+from bulletin.core.board.handlers import imports
 from tests.core.server.push.push_case import PushCase
 
 KEY = "bib_" + "k" * 32
@@ -112,3 +113,25 @@ class ImportTests(PushCase):
         self.assertEqual(
             self.done("settings", channel="chefia", **self.ana)["settings"]["papel"], {"ana": "dono"}
         )
+
+    def test_first_channel_keeps_its_roles_and_gets_the_imported_owner(self):
+        for user, role in ("ana", "membro"), ("bia", "moderador"):
+            self.administer("set", setting="papel", channel="geral", which=user, value=role)
+        self.administer(
+            "import_channel", channel="geral", source="s", total=0, members=["ana", "bia"], owner="ana"
+        )
+        self.assertEqual(
+            self.done("settings", channel="geral", **self.ana)["settings"]["papel"],
+            {"ana": "dono", "bia": "moderador"},
+        )
+
+    def test_full_board_refuses_a_channel_with_members(self):
+        self.administer("set", setting="limite_itens", value=1)
+        reply = self.administer("import_channel", channel="chefia", source="s", total=0, members=["ana"])
+        self.assertEqual(reply.get("motivo"), "ajustes_demais")
+
+    def test_pins_beyond_the_limit_are_left_out(self):
+        self.patch(imports, "PINS_MAX", 1)
+        for number in 1, 2, 3:
+            self.import_post(number, pinned=number > 1)
+        self.assertEqual(self.done("settings", channel="turma")["settings"]["fixados"], [2])
