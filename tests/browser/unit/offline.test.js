@@ -381,7 +381,8 @@ function mockCache(t, ...paths) {
 test("the cache gets the page's new build in place of the old, but no error or login page", async (t) => {
   setUp(t);
   const [html, old] = ['<script src="assets/24-new/index.js">', ['assets/23-old/index.js', 'icon.svg']];
-  const lazy = ['voice.drafts', 'channels.settings'].map((name) => `index.features.${name}.bundle.js`);
+  const lazy = ['voice.drafts', 'channels.settings', 'conversation.link-previews']
+    .map((name) => `index.features.${name}.bundle.js`);
   const current = ['icon.svg', ...['index.js', ...lazy].map((name) => `assets/24-new/${name}`), ''];
   for (const [text, response, expected] of [
     [html, { ok: true }, current],
@@ -398,15 +399,17 @@ test("the cache gets the page's new build in place of the old, but no error or l
   }
 });
 
-test('the copy keeps the pictures of its posts until a logout', async (t) => {
+test('the copy keeps the pictures of its posts and the current photos until a logout', async (t) => {
   const wait = setUp(t);
   const { store, copy } = openTab(t);
   await wait();
-  const pictures = mockCache(t, 'api/file/kept/a.png', 'api/file/deleted/kept');
+  const pictures = mockCache(t, 'api/file/kept/a.png', 'api/file/deleted/kept',
+    'api/file/face/photo.jpg', 'api/file/former/photo.jpg');
+  store.directory.put([{ name: 'eva', photo: 'face' }]);
   store.recent.keep('#Área 1', { items: [post(1, { arquivos: [{ id: 'kept' }] }), post(2)] });
   copy.saveSoon();
   await wait();
-  assert.deepEqual([...pictures], ['api/file/kept/a.png']);
+  assert.deepEqual([...pictures], ['api/file/kept/a.png', 'api/file/face/photo.jpg']);
   await copy.wipe();
   assert.deepEqual([...pictures], []);
 });
