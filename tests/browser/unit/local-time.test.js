@@ -6,7 +6,7 @@ import test from 'node:test';
 import { load } from './page.js';
 
 const { describeTime, fromField, isDeviceZone, nextWeekly, seriesOf, soonestWeekly, timeOf, toField } =
-  await load('model/local-time', 'features/later/time-fields', 'widgets/weekdays');
+  await load('model/local-time', 'features/later/time-fields', 'widgets/time-zones');
 
 process.env.TZ = 'Pacific/Honolulu';
 

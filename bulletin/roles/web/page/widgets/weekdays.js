@@ -1,14 +1,8 @@
 // @ts-check
-// The fields that choose days of the week and their time zone. Day 1 is Monday, and 7 is Sunday.
+// Names and chooses days of the week. Day 1 is Monday, and 7 is Sunday.
 
 import { element } from '../basics/dom.js';
-import { deviceZone, knownZone, language } from '../basics/locale.js';
-import { sentenceTable } from '../basics/sentence-table.js';
-
-const say = sentenceTable({
-  zone: 'Time zone',
-  onThisDevice: '{zone} (this device)',
-});
+import { language } from '../basics/locale.js';
 
 const WEEK = [1, 2, 3, 4, 5, 6, 7];
 
@@ -18,12 +12,6 @@ const nameOf = (day, weekday) => new Date(2024, 0, day, 12).toLocaleDateString(l
 
 /** @param {number[]} days */
 export const nameDays = (days) => days.map((day) => nameOf(day, 'short')).join(', ');
-
-/** @param {string} zone */
-export const nameZone = (zone) => zone.replaceAll('_', ' ');
-
-/** @param {string} zone Some have two names, such as Asia/Kolkata and Asia/Calcutta. */
-export const isDeviceZone = (zone) => [zone, knownZone(zone)].includes(deviceZone());
 
 export class WeekdayToggles {
   #boxes = WEEK.map((day) =>
@@ -46,14 +34,4 @@ export class WeekdayToggles {
   set days(days) {
     for (const [index, box] of this.#boxes.entries()) box.checked = days.includes(WEEK[index]);
   }
-}
-
-/** @param {string} zone Returns a choice between it and the device's zone. The node is empty if they are the same. */
-export function zoneChoice(zone) {
-  const own = deviceZone();
-  if (isDeviceZone(zone)) return { node: '', chosen: () => zone };
-  const select = element('select', { name: 'zone' },
-    element('option', { value: zone }, nameZone(zone)),
-    knownZone(own) ? element('option', { value: own }, say('onThisDevice', { zone: nameZone(own) })) : '');
-  return { node: element('label', {}, say('zone'), select), chosen: () => select.value };
 }

@@ -11,6 +11,7 @@ import { displayName } from '../../model/names/directory.js';
 import { hasProfiles, isAway, shownProfile } from '../../model/names/profiles.js';
 import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
+import { anyZoneField } from '../../widgets/time-zones.js';
 import { photoField } from './photo-field.js';
 import { say as sayOfAccount } from './sentences.js';
 
@@ -24,7 +25,6 @@ const say = sentenceTable({
   about: 'About you',
   aboutHint: 'Such as your job and team',
   showTime: 'Show my local time',
-  zone: 'Time zone',
   awayHelp: 'Others see that you are away, and your notifications pause. Both end after your last day.',
   lastDay: 'Last day away',
   note: 'of an absence|Note (optional)',
@@ -87,17 +87,14 @@ async function saveProfile(board, before, after) {
 }
 
 /** @param {string} stored It stays selected on a device in another zone. */
-function zoneChoice(stored) {
-  const chosen = stored || deviceZone();
-  const zones = [...new Set([chosen, deviceZone(), ...Intl.supportedValuesOf('timeZone')])].sort();
-  const select = element('select', { id: 'profile-zone' }, ...zones.map((value) =>
-    element('option', { value, selected: value === chosen }, value.replaceAll('_', ' '))));
-  const label = element('label', { hidden: !stored }, say('zone'), select);
+function localTimeFields(stored) {
+  const { chosen, node: label } = anyZoneField(stored || deviceZone());
+  label.hidden = !stored;
   const box = element('input', { type: 'checkbox', id: 'show-local-time', checked: Boolean(stored) });
   box.onchange = () => (label.hidden = !box.checked);
   return {
     fields: [element('label', { className: 'tick' }, box, element('span', {}, say('showTime'))), label],
-    value: () => (box.checked ? select.value : ''),
+    value: () => (box.checked ? chosen() : ''),
   };
 }
 
@@ -112,7 +109,7 @@ export function editProfile(board, refresh) {
   const before = shownProfile(user);
   const [nameLabel, name] = textField(say('displayName'), displayName(user), user);
   const [aboutLabel, about] = textField(say('about'), before.about, say('aboutHint'));
-  const zone = zoneChoice(before.time_zone ?? '');
+  const zone = localTimeFields(before.time_zone ?? '');
   const photo = photoField(user, before.photo ?? '');
   const oldName = name.value;
   question({

@@ -7,7 +7,8 @@ import { dateFormatter, deviceZone, knownZone, language } from '../../basics/loc
 import {
   fromField, nextWeekly, soonestWeekly, timeOf, toField, usualTimes, weekdayOf,
 } from '../../model/local-time.js';
-import { WeekdayToggles, isDeviceZone, nameDays, nameZone, zoneChoice } from '../../widgets/weekdays.js';
+import { isDeviceZone, nameZone, otherZoneField } from '../../widgets/time-zones.js';
+import { WeekdayToggles, nameDays } from '../../widgets/weekdays.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../model/local-time.js').Series} Series */
@@ -69,7 +70,7 @@ export class TimeFields {
    */
   constructor(initial, { repeatsOn, series, resumes = false } = {}) {
     this.#toggles = new WeekdayToggles(say('days'), series?.weekdays ?? []);
-    this.#zone = zoneChoice(series?.zone ?? deviceZone());
+    this.#zone = otherZoneField(series?.zone ?? deviceZone());
     this.#offersDays = Boolean(repeatsOn?.supports('LATER_WEEKDAYS'));
     this.#dayFollowsDate = this.#toggles.days.length <= 1;
     this.#weekly.checked = Boolean(series);

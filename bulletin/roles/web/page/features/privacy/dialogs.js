@@ -7,7 +7,8 @@ import { deviceZone, wanted } from '../../basics/locale.js';
 import { displayName, loadNames } from '../../model/names/directory.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { reason } from '../../widgets/question.js';
-import { WeekdayToggles, nameDays, nameZone, zoneChoice } from '../../widgets/weekdays.js';
+import { anyZoneField, otherZoneField } from '../../widgets/time-zones.js';
+import { WeekdayToggles, nameDays } from '../../widgets/weekdays.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('../../state/store.js').Store} Store */
@@ -83,23 +84,20 @@ export async function openBlockList(board) {
 
 /** @type {(hours: string | undefined, save: Save) => HTMLElement} */
 function scheduleForm(hours, save) {
-  const ownZone = deviceZone();
-  const [interval, zone] = (hours || `22:00-07:00 ${ownZone}`).split(' ');
+  const [interval, zone] = (hours || `22:00-07:00 ${deviceZone()}`).split(' ');
   const times = interval.split('-');
   const [start, end] = times.map((value, index) =>
     element('input', { type: 'time', id: `quiet-${index}`, required: true, value }));
-  const zones = element('select', {},
-    ...[...new Set([zone, ownZone, ...Intl.supportedValuesOf('timeZone')])]
-      .map((value) => element('option', { value }, nameZone(value))));
+  const { chosen, node: zoneField } = anyZoneField(zone);
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
-    save('sossego', `${start.value}-${end.value} ${zones.value}`);
+    save('sossego', `${start.value}-${end.value} ${chosen()}`);
   };
   const oninput = () => end.setCustomValidity(start.value === end.value ? say('sameTimes') : '');
   return element('form', { onsubmit, oninput },
     element('h3', {}, hours ? say('dailyOn', { start: times[0], end: times[1] }) : say('dailyOff')),
     element('div', {}, element('label', {}, say('from'), start), element('label', {}, say('until'), end)),
-    element('label', {}, say('zone'), zones),
+    zoneField,
     element('div', {},
       element('button', { id: 'quiet-save' }, say(hours ? 'save' : 'turnOn')),
       hours ? button('quiet-off', say('turnOff'), () => save('sossego', null)) : ''));
@@ -109,7 +107,7 @@ function scheduleForm(hours, save) {
 function daysForm(stored, usualZone, save) {
   const [digits, zone] = stored ? stored.split(' ') : ['', usualZone];
   const toggles = new WeekdayToggles(say('quietDays'), [...digits].map(Number));
-  const { chosen, node: zoneField } = zoneChoice(zone);
+  const { chosen, node: zoneField } = otherZoneField(zone);
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     save('dias_de_sossego', toggles.days.length ? `${toggles.days.join('')} ${chosen()}` : null);

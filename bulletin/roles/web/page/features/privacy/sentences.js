@@ -36,7 +36,6 @@ export const say = sentenceTable({
   saveDays: 'Save the days',
   from: 'From',
   until: 'Until',
-  zone: 'Time zone',
   sameTimes: 'Choose two different times.',
   save: 'Save',
   turnOn: 'Turn on',

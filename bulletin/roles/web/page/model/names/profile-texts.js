@@ -1,7 +1,7 @@
 // @ts-check
 // Puts a person's absence and local time into words.
 
-import { language, wanted } from '../../basics/locale.js';
+import { knownZone, language, wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { isAway, shownProfile } from './profiles.js';
 
@@ -31,14 +31,8 @@ export function lastDay(end, now = Date.now()) {
 }
 
 /** @param {string} timeZone Returns nothing for a zone that is newer than this browser. */
-export function localTime(timeZone, now = Date.now()) {
-  try {
-    return new Date(now).toLocaleTimeString(wanted, { timeZone, timeStyle: 'short' });
-  } catch (error) {
-    if (error instanceof RangeError) return '';
-    throw error;
-  }
-}
+export const localTime = (timeZone, now = Date.now()) =>
+  (knownZone(timeZone) ? new Date(now).toLocaleTimeString(wanted, { timeZone, timeStyle: 'short' }) : '');
 
 /** @param {string} user Returns the text of each field that the person shows now, the most urgent first. */
 export function profileTexts(user) {
