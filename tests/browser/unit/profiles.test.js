@@ -4,13 +4,15 @@ import test from 'node:test';
 import { Absences } from '../../../bulletin/roles/web/page/features/composer/absences.js';
 import { suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
 import { hideDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
-import { lastDay, localTime, profileTexts } from '../../../bulletin/roles/web/page/model/names/profile-texts.js';
+import { lastDate, lastDay, localTime, profileTexts } from '../../../bulletin/roles/web/page/model/names/profile-texts.js';
 import { hasProfiles } from '../../../bulletin/roles/web/page/model/names/profiles.js';
 import { findTeachersIn } from '../../../bulletin/roles/web/page/model/names/teachers.js';
 import { Directory } from '../../../bulletin/roles/web/page/state/directory.js';
 import { reloadWhenSightChanges } from '../../../bulletin/roles/web/page/state/sight.js';
 
-const NOW = Date.parse('2027-01-12T10:00Z'); // a Tuesday
+process.env.TZ = 'Pacific/Auckland';
+
+const NOW = Date.parse('2027-01-12T10:00Z'); // a Tuesday, also in that zone
 const seconds = (time) => Date.parse(time) / 1000;
 const AWAY = { away_until: seconds('2027-01-16T00:00Z'), away_note: 'Ask Ana' };
 const plain = (text) => text.replace(/[\u2068\u2069]/g, '');
@@ -31,6 +33,18 @@ test('everybody is told the last day that the absent person chose, in whichever 
   for (const offset of ['-10:00', '-08:00', 'Z', '+05:30', '+13:00']) {
     assert.equal(lastDay(seconds(`2027-01-16T00:00${offset}`), NOW), 'Friday', offset);
   }
+});
+
+test('a traveller’s own dialog has the day that they chose at home', () => {
+  assert.equal(lastDate(seconds('2027-01-16T00:00+01:00'), NOW), '2027-01-15');
+});
+
+test('an absence whose last day is over for the reader ends at a time on the reader’s clock', () => {
+  const fridayInLosAngeles = seconds('2027-01-16T00:00-08:00');
+  assert.equal(lastDay(fridayInLosAngeles, Date.parse('2027-01-15T23:59+13:00')), 'Friday');
+  assert.match(lastDay(fridayInLosAngeles, Date.parse('2027-01-16T00:00+13:00')), /^Saturday,? (9|21):00/);
+  const setByProgram = seconds('2027-01-15T11:30+13:00');
+  assert.match(lastDay(setByProgram, Date.parse('2027-01-15T09:00+13:00')), /^Friday,? 11:30/);
 });
 
 test('a weekday names only a day of the coming week, and a distant day has its year', () => {

@@ -8,6 +8,7 @@ import { deviceZone } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { toField } from '../../model/local-time.js';
 import { displayName } from '../../model/names/directory.js';
+import { lastDate } from '../../model/names/profile-texts.js';
 import { hasProfiles, isAway, shownProfile } from '../../model/names/profiles.js';
 import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
@@ -134,7 +135,7 @@ const endOf = (day) => Number(new Date(`${day}T24:00`)) / 1000;
 /** @param {Store} board */
 export function editAbsence(board) {
   const before = isAway(board.user) ? shownProfile(board.user) : {};
-  const oldDay = before.away_until ? toField(new Date(before.away_until * 1000 - 1)).slice(0, 10) : '';
+  const oldDay = before.away_until ? lastDate(before.away_until) || dayFromToday(0) : '';
   // The last day lasts until its midnight, and daylight saving time may add an hour.
   const day = element('input', {
     type: 'date', id: 'last-day', required: true, value: oldDay,

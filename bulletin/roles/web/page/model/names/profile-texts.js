@@ -3,6 +3,7 @@
 
 import { knownZone, language, wanted } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
+import { toField } from '../local-time.js';
 import { isAway, shownProfile } from './profiles.js';
 
 const HOUR_MS = 3_600_000;
@@ -18,13 +19,26 @@ export const say = sentenceTable({
 });
 
 /**
- * Names the last day of an absence, which ends at the absent person's midnight. Their zone may be private.
+ * Returns the last day of an absence as YYYY-MM-DD, or nothing if that day is over on this device.
+ * An absence ends at the absent person's midnight, and their zone may be private.
  * But 11 hours earlier, UTC has their date in all zones from Hawaii to New Zealand.
  * @param {number} end In seconds since the epoch.
  */
+export function lastDate(end, now = Date.now()) {
+  const date = new Date(end * 1000 - 11 * HOUR_MS).toISOString().slice(0, 10);
+  return date < toField(new Date(now)).slice(0, 10) ? '' : date;
+}
+
+/**
+ * Names the last day of an absence. Yesterday's name would be taken for a day of next week, so then this names
+ * the end on this device's clock.
+ * @param {number} end In seconds since the epoch.
+ */
 export function lastDay(end, now = Date.now()) {
+  const date = lastDate(end, now);
+  if (!date) return new Date(end * 1000).toLocaleString(language, { weekday: 'long', hour: 'numeric', minute: '2-digit' });
   const days = (end * 1000 - now) / (24 * HOUR_MS);
-  return new Date(end * 1000 - 11 * HOUR_MS).toLocaleDateString(language, {
+  return new Date(date).toLocaleDateString(language, {
     timeZone: 'UTC',
     ...(days < 6 ? { weekday: 'long' } : { day: 'numeric', month: 'long', year: days > 300 ? 'numeric' : undefined }),
   });
