@@ -8,11 +8,12 @@ from urllib.request import Request, urlopen
 from PIL import ExifTags, Image
 
 from tests.browser.base import SAVE_NOW, STORED
-from tests.browser.gestures import PASSWORD, click, log_in
+from tests.browser.gestures import PASSWORD, click, fill, log_in
 from tests.browser.school_case import SchoolCase
 
 INVITATION, HOOK_KEY = "g" * 22, "bib_" + "k" * 32
 LAPTOP, PHONE = (1280, 720), (360, 700)
+NAME_FIELD = "#profile-fields > label input"
 PICTURED_POSTS = """return [...document.querySelectorAll('.post:has(> .face img) > .text')]
     .map((text) => text.textContent)"""
 FETCHED = (
@@ -77,6 +78,11 @@ class PhotoTests(SchoolCase):
         self.choose(omar, "me.jpg", content.getvalue())
         omar.find("#profile-photo canvas")
         self.check_screen(omar, "chosen-photo")
+        fill(omar, NAME_FIELD, "Root")
+        omar.confirm()
+        omar.find("#question form > .error")
+        self.assertNotIn("photo", self.write("root", "find_people", names=["omar"])["people"][0])
+        fill(omar, NAME_FIELD, "omar")
         omar.confirm()
         omar.find("#me .face img")
         id_, jpeg = self.stored_photo()

@@ -112,15 +112,19 @@ export function editProfile(board, refresh) {
   const [aboutLabel, about] = textField(say('about'), before.about, say('aboutHint'));
   const zone = localTimeFields(before.time_zone ?? '');
   const photo = photoField(user, before.photo ?? '');
-  const oldName = name.value;
+  let savedName = name.value;
   question({
     title: sayOfAccount('editProfile'), help: say('profileHelp', { user }), button: sayOfAccount('save'),
     details: [element('div', { id: 'profile-fields' }, photo.field, nameLabel, aboutLabel, ...zone.fields)],
     async send() {
+      // The name goes first, so that nothing of the profile is shown to others while the dialog reports a refusal.
+      const typedName = name.value;
+      if (typedName !== savedName) {
+        await saveDisplayName(user, user, typedName);
+        savedName = typedName;
+        refresh();
+      }
       await saveProfile(board, before, { about: tidy(about.value), time_zone: zone.value(), photo: await photo.value() });
-      if (name.value === oldName) return;
-      await saveDisplayName(user, user, name.value);
-      refresh();
     },
   });
   name.focus();
