@@ -85,7 +85,7 @@ class BlockingTests(BrowserCase):
         click("#quiet-save")
         ana.find("#quiet-off")
         click(".weekdays [value='6']", ".weekdays [value='7']", "#pause-tomorrow")
-        ana.find("#end-pause")
+        ana.find("[role=group][aria-label*='9:00'] :focus ~ #end-pause")
         click("#quiet-days-save")  # The pause has kept the unsaved days.
         ana.expect(lambda: write("settings", **logins["ana"])["settings"]["dias_de_sossego"][:3]).to_equal(
             "67 "

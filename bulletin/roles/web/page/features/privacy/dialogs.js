@@ -133,9 +133,11 @@ function pauseSection(end, save) {
   /** @type {(id: string, text: string, seconds: () => number) => HTMLElement} */
   const choice = (id, text, seconds) => element('button',
     { type: 'button', id: `pause-${id}`, className: 'plain', onclick: () => save('pausa', seconds()) }, text);
+  const title = secondsLeft > 0 ? say('pausedUntil', { time }) : say('pause');
   return [
-    element('h3', {}, secondsLeft > 0 ? say('pausedUntil', { time }) : say('pause')),
-    element('div', { className: 'later-links', role: 'group', 'aria-label': say('pause') },
+    element('h3', {}, title),
+    // After a choice the focus enters a new group, whose name tells a screen reader the result.
+    element('div', { className: 'later-links', role: 'group', 'aria-label': title },
       choice('half-hour', say('halfHour'), () => 1800),
       choice('hour', say('hour'), () => 3600),
       choice('two-hours', say('twoHours'), () => 7200),
