@@ -149,7 +149,7 @@ export function editAbsence(board) {
   const problem = element('p', { className: 'error', role: 'alert' });
   const comeBack = () => saveProfile(board, before, { away_until: 0 })
     .then(() => back.closest('dialog')?.close(), (error) => (problem.textContent = reason(error)));
-  const back = element('button', { type: 'button', id: 'come-back', className: 'outlined', onclick: comeBack }, say('back'));
+  const back = element('button', { type: 'button', id: 'come-back', onclick: comeBack }, say('back'));
   question({
     title: sayOfAccount(oldDay ? 'changeAbsence' : 'setAway'), help: say('awayHelp'), button: sayOfAccount('save'),
     details: [element('div', { id: 'profile-fields' },
