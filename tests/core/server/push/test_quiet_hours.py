@@ -47,6 +47,10 @@ class IntervalTests(SynchronousTestCase):
         for wrong in ("67", "UTC", "0 UTC", "68 UTC", "1-5 UTC", "67 Europe", "22:00-07:00 UTC", 67, True):
             self.assertRaises(Refusal, normalize_quiet_days, wrong, "valor")
 
+    def test_days_are_at_most_seven(self):
+        self.assertEqual(normalize_quiet_days("1, 2, 3, 4, 5, 6, 7 UTC", "valor"), "1234567 UTC")
+        self.assertRaises(Refusal, normalize_quiet_days, "12345671 UTC", "valor")
+
     def test_typed_forms(self):
         for typed in ("22-7 america/sao paulo", " 22h \u2013 7h00  America/Sao_Paulo\n"):
             self.assertEqual(normalize_quiet_hours(typed, "valor"), "22:00-07:00 America/Sao_Paulo")
