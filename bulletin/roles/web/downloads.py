@@ -58,6 +58,9 @@ _PHOTO_CACHING: Final = {"Cache-Control": "private, max-age=900", "Vary": "Cooki
 A new photo has a new id, so no page shows a stale one. ``Vary`` withholds the copy after a logout.
 """
 
+_JPEG_SIGNATURE: Final = b"\xff\xd8\xff"
+"""Browsers go by a picture's first bytes, not by its type. Another format could flash wherever a photo stands."""
+
 _RANGE: Final = re.compile(r"bytes=(\d*)-(\d*)", re.IGNORECASE)
 
 
@@ -163,6 +166,8 @@ class Downloads:
         )
         access = FileAccess(reader, self._pieces, self._seconds, lambda: request.channel is not None)
         file = await access.open(id_)
+        if file.is_photo and not b"".join(await access.read(0)).startswith(_JPEG_SIGNATURE):
+            raise Refusal(Code.NO_SUCH_FILE, "arquivo")
         size = dict(query_fields(request)).get("size", "")
         if size in BOXES and file.type.startswith("image/"):
             preview = await self._previews.get(access, BOXES[size], token)

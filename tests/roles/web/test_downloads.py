@@ -245,12 +245,21 @@ class AddressTests(WebTestCase):
             self.assertEqual(response.status, 200)
             self.assertIn("Cache-Control: no-store", response.head)
 
-    def test_profile_photo_is_stored_briefly_for_its_reader_unless_the_page_objects(self):
+    def choose_photo(self, content):
         for setting, value in ("politica", "convite"), ("perfis", "ligados"):
             self.board.administer("set", setting=setting, value=value)
-        id_ = self.request("/api/files/me.html?user=z%C3%A9", "PUT", b"a face", **self.bearer).json["id"]
+        id_ = self.request("/api/files/me.html?user=z%C3%A9", "PUT", content, **self.bearer).json["id"]
         self.request("/api/set_profile", body={"user": "zé", "photo": id_}, **self.bearer)
         self.path = f"/api/file/{id_}/photo.jpg"
+
+    def test_profile_photo_in_another_format_than_jpeg_is_not_served(self):
+        for content in b"GIF89a", b"\x89PNG\r\n\x1a\n", b"RIFF\0\0\0\0WEBP", b"":
+            self.choose_photo(content)
+            for query in "", "?size=128":
+                self.assertEqual(self.get("bulletin-user5559=bia", query).status, 404, content)
+
+    def test_profile_photo_is_stored_briefly_for_its_reader_unless_the_page_objects(self):
+        self.choose_photo(b"\xff\xd8\xff a face")
         head = self.get("bulletin-user5559=bia").head
         for line in "Content-Type: image/jpeg", "Cache-Control: private, max-age=900", "Vary: Cookie":
             self.assertIn(line, head)

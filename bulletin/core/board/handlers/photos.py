@@ -1,7 +1,7 @@
 """The files of profile photos.
 
 A photo is an attachment without a post, so quotas, replication and backups treat it like any other. The board
-never decodes it: the page crops it, and browsers get it only as a picture.
+never decodes it: the page crops it, and browsers get it only if it is a JPEG.
 """
 
 from typing import Final

@@ -16,6 +16,8 @@ import { queueLoad } from '../posts/load-queue.js';
  */
 const loaded = new Map();
 const LOADED_MAX = 300;
+/** In pixels. A small file can claim a size that takes a gigabyte to draw. */
+const SIDE_MAX = 1024;
 let me = '';
 
 /**
@@ -45,6 +47,7 @@ function load(face, id) {
   face.queuedPhoto = id;
   const image = element('img', { alt: '', draggable: false });
   image.onload = () => {
+    if (Math.max(image.naturalWidth, image.naturalHeight) > SIDE_MAX) return;
     face.queuedPhoto = '';
     loaded.set(id, image);
     for (const old of [...loaded.keys()].slice(0, -LOADED_MAX)) loaded.delete(old);
