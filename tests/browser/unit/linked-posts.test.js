@@ -82,6 +82,28 @@ test('an edit or a deletion needs no request, and wins over a reply that is on i
   assert.deepEqual([posts.get(FIFTH), posts.needsRead(FIFTH)], [undefined, false]);
 });
 
+test('only the beginning of a long post is kept, whether it was read or edited', async (t) => {
+  const long = post(5, { message: '**a** '.repeat(10_000) });
+  fakeBoard(t, { history: { messages: [long] } });
+  const { store, posts } = linkedPosts();
+  for (const arrive of [() => posts.read(FIFTH, always), () => store.apply({ event: 'edit', post: long })]) {
+    await arrive();
+    const { message: kept } = posts.get(FIFTH);
+    assert.ok(long.message.startsWith(kept) && kept.length > 400 && kept.length < 4000);
+  }
+});
+
+test('a private message ends with the operator’s period, although no event says so', async (t) => {
+  fakeBoard(t, { history: { messages: [message(2)] } });
+  const { store, posts } = linkedPosts();
+  const target = { name: OTHER, post: 2 };
+  await posts.read(target, always);
+  assert.equal(posts.get(target).seq, 2);
+  t.mock.method(Date, 'now', () => 31 * 86_400_000);
+  store.apply({ event: 'board', settings: { prazo_privadas: 30 } });
+  assert.equal(posts.get(target), undefined);
+});
+
 const channel = { event: 'channel', channel: 'Área 1', seq: 9, settings: {} };
 const fingerprint = [...Buffer.from('Zé Sá Jr')]
   .reduce((digest, byte) => Math.imul(digest ^ byte, 0x01000193), 0x811c9dc5) >>> 0;

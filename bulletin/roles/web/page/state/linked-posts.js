@@ -2,6 +2,7 @@
 // The posts that links in other posts lead to. They are read with the user's own rights, and kept only in memory.
 
 import { ignoreRefusal, insist, read } from '../api/ask.js';
+import { captionOf } from '../model/caption.js';
 import { erasedAmong } from '../model/names/erased.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
@@ -9,11 +10,16 @@ import { fromBounds, overlaps } from '../model/ranges.js';
 import { resolveAddress } from './address.js';
 
 const KEPT_MAX = 1000; // more than a conversation can show
+/** A preview shows far less. Parsing long posts whole would let a few short links freeze the page. */
+const CHARACTERS_MAX = 2000;
 
 /** @typedef {{name: string, post: number, chain?: boolean}} Target Where a link leads. */
 
 /** @type {(target: Target) => string} */
 const keyOf = ({ name, post }) => `${post}${name}`;
+
+/** @type {(post: Post) => Post} */
+const shortened = (post) => ({ ...post, message: captionOf(post).slice(0, CHARACTERS_MAX) });
 
 export class LinkedPosts {
   /** @type {Map<string, {target: Target, post?: Post}>} `post` is missing during a read, and after a refusal. */
@@ -46,10 +52,10 @@ export class LinkedPosts {
   /** @param {Target} target */
   needsRead = (target) => !this.#entries.has(keyOf(target));
 
-  /** @param {Target} target Returns its post, if that was read and is not deleted. */
+  /** @param {Target} target Returns its post, if that was read, and is neither deleted nor expired. */
   get(target) {
     const post = this.#entries.get(keyOf(target))?.post;
-    return post?.deleted ? undefined : post;
+    return !post || post.deleted || this.store.isExpired(post) ? undefined : post;
   }
 
   /**
@@ -68,7 +74,7 @@ export class LinkedPosts {
     const page = await insist(request, isWanted).catch(ignoreRefusal);
     if (page === null && this.#entries.get(key) === entry) this.#entries.delete(key);
     // In place of a post that is gone, the board returns the next one.
-    entry.post = page?.messages.find((/** @type {Post} */ post) => place(post) === number);
+    entry.post = page?.messages.map(shortened).find((/** @type {Post} */ post) => place(post) === number);
   }
 
   /**
@@ -79,7 +85,7 @@ export class LinkedPosts {
     if (change.event === 'post' || change.event === 'edit') {
       const target = { name: placeOf(change.post, this.store.user), post: place(change.post) };
       if (this.needsRead(target)) return false;
-      this.#entries.set(keyOf(target), { target, post: change.post });
+      this.#entries.set(keyOf(target), { target, post: shortened(change.post) });
       return true;
     }
     const { size } = this.#entries;

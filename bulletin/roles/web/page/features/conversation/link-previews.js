@@ -9,8 +9,8 @@ import { preview, previewKey } from '../../widgets/posts/preview.js';
 
 const PREVIEWS_MAX = 2; // for each post
 const CONCURRENT_READS = 4;
-/** These may change a preview's names, or whether a conversation may show it. */
-const REDRAWING_EVENTS = ['channel', 'channels', 'settings', 'people', 'names'];
+/** These may change a preview's names, or whether a conversation may show it. The last one follows each expiry. */
+const REDRAWING_EVENTS = ['channel', 'channels', 'settings', 'people', 'names', 'reloaded'];
 
 /** @typedef {HTMLElement & {links: HTMLAnchorElement[], here: string}} Box */
 /** @typedef {import('../../state/linked-posts.js').Target} Target */
