@@ -2,7 +2,7 @@
 
 import io
 import json
-from base64 import b64decode
+from base64 import b64decode, b64encode
 from urllib.request import Request, urlopen
 
 from PIL import ExifTags, Image
@@ -110,3 +110,12 @@ class PhotoTests(SchoolCase):
         for person in head, omar:
             person.expect(lambda person=person: len(person.find_all(".face img"))).to_equal(0)
         head.expect(lambda: head.run(SAVE_NOW) or id_ in head.run(STORED)).to_equal(False)
+
+        # A program can skip the cropping.
+        content, id_ = io.BytesIO(), "ab" * 16
+        Image.new("L", (1025, 8)).save(content, "JPEG")
+        data = b64encode(content.getvalue()).decode()
+        self.write("omar", "upload", file=id_, size=content.tell(), part=1, data=data)
+        self.write("omar", "set_profile", photo=id_)
+        head.expect(lambda: head.run(FETCHED) > 1).to_equal(True)
+        head.expect(lambda: len(head.find_all(".face img"))).to_remain(0)
