@@ -24,6 +24,7 @@ from bulletin.core.board.settings import (
     IDENTITY_OWNER,
     JOIN_LINK,
     KEEP_POSTS,
+    LEFTOVERS,
     LINKED_IDENTITY,
     PASSWORD as VERIFIER,
     PAUSE,
@@ -31,6 +32,7 @@ from bulletin.core.board.settings import (
     POLL_LOCKED,
     PRIVATE_DAYS,
     PROFILE,
+    REACTION,
     READ_POSITION,
     ROLE,
     TOKEN,
@@ -122,6 +124,25 @@ class JoiningTests(RestoreCase):
         self.assertEqual(self.members(self.bring_back("almoco")), ["ana", "bia"])
         self.set("ana", "removido", channel="almoco")
         self.assertEqual(self.members(self.restore()), ["ana", "bia"])
+
+    def test_new_guest_does_not_get_a_deleted_channel_through_its_namesake(self):
+        self.set("ana", "removido", channel="almoco")
+        self.set("root", "visitante", which="caio")
+        self.do("ana", "channel", channel="almoco")
+        self.do("ana", "set_roles", space="almoco", members=["caio"])
+        restored = self.restore()
+        self.assertEqual(
+            (self.members(restored), restored.kept.names[Kept.ROLES]), (["ana", "bia"], {"caio"})
+        )
+
+    def test_channel_that_is_brought_back_has_no_webhook_of_a_new_guest(self):
+        self.set("ana", "papel", "dono", channel="almoco", which="caio")
+        for user in "ana", "caio":
+            self.do(user, "create_webhook", channel="almoco", name=f"de-{user}", key=key(user))
+        self.back_up()
+        self.set("root", "visitante", which="caio")
+        webhooks = self.bring_back("almoco").settings.get_all(WEBHOOK, "almoco").values()
+        self.assertEqual([each.name for each in webhooks], ["de-ana"])
 
 
 class PeriodTests(RestoreCase):
@@ -272,6 +293,19 @@ class PeopleTests(RestoreCase):
             self.restore(), removed=["bia"], guests=["caio"], mutes=["caio"], blocks=[], settings=["politica"]
         )
 
+    def test_guests_access_ends_at_the_earlier_date(self):
+        now = self.board.cluster.now.wall
+        soon, late = now + 86_400, now + 9 * 86_400
+        ends = {"ana": (None, soon), "bia": (soon, late), "caio": (late, soon)}
+        self.set("root", "politica", "convite")
+        for user, (end, _) in ends.items():
+            self.set("root", "visitante", which=user)
+            self.set("root", "visitante_ate", end, which=user)
+        self.back_up()
+        for user, (_, end) in ends.items():
+            self.set("root", "visitante_ate", end, which=user)
+        self.assertEqual([*map(self.restore().settings.guests.end_of, ends)], [soon] * 3)
+
     def test_lifted_restrictions_return_with_the_backup(self):
         self.set("root", "banido", which="bia")
         self.back_up()
@@ -350,6 +384,42 @@ class PeopleTests(RestoreCase):
         self.assertFalse(is_managed_by_everybody(restored.settings, "forum"))
         self.assert_kept(restored, roles=["ana"], ownerless=["forum"])
 
+    def test_channel_that_got_its_first_owner_is_not_left_to_everybody(self):
+        self.set("ana", "papel", None, channel="forum", which="ana")
+        self.back_up()
+        self.do("bia", "publish", channel="geral", message="oi")
+        self.assertTrue(is_managed_by_everybody(self.restore().settings, "forum"))
+        self.set("root", "papel", "dono", channel="forum", which="bia")
+        restored = self.restore()
+        self.assertFalse(is_managed_by_everybody(restored.settings, "forum"))
+        self.assert_kept(restored, ownerless=["forum"])
+
+    def test_space_that_loses_its_owner_is_reported_once_and_a_trashed_channel_not_at_all(self):
+        self.create_space("turma", "bia")
+        self.do("ana", "add_space_channel", space="turma", title="Provas")
+        self.create_private("velho", "bia")
+        self.back_up()
+        for channel in "turma", "velho":
+            self.set("ana", "papel", "dono", channel=channel, which="bia")
+            self.set("ana", "papel", None, channel=channel, which="ana")
+        self.do("bia", "trash", channel="velho")
+        self.assertEqual(self.restore().kept.names[Kept.OWNERLESS], {"turma"})
+
+    def test_bot_leaves_a_channel_if_each_board_allows_it_for_another_reason(self):
+        self.do("bia", "add_bot", name="robo", key=key("robo"))
+        self.set("ana", "papel", "membro", channel="forum", which="robo")
+        self.back_up()
+        self.set("ana", "papel", "membro", channel="forum", which="bia")
+        self.set("ana", "privado", channel="forum")
+        self.assertEqual(self.board.state.settings.get(ROLE, "forum", "robo"), "membro")
+        self.assertEqual(self.restore().settings.get_all(ROLE, "forum"), {"ana": "dono"})
+
+    def test_webhook_that_outlasted_its_creators_removal_stays(self):
+        self.do("ana", "create_webhook", channel="forum", name="alerta", key=key("alerta"))
+        self.back_up()
+        self.set("root", "banido", which="ana", keep_webhooks=True)
+        self.assertEqual(len(self.restore().settings.get_all(WEBHOOK, "forum")), 1)
+
     def test_handover_of_the_board_is_reported(self):
         self.back_up()
         self.set("root", "administrador", which="ana")
@@ -387,6 +457,42 @@ class ChannelTests(RestoreCase):
         restored = self.restore()
         self.assert_kept(restored, deleted_posts=["forum"], edited_posts=["forum"])
         self.assertEqual([*(restored.directory / "files").rglob("*/*")], [])
+
+    def test_changes_before_the_backup_and_in_newer_channels_are_not_reported(self):
+        self.do("bia", "delete", channel="forum", seq=QUESTION)
+        self.do("caio", "edit", channel="forum", seq=ANSWER, message="Hoje")
+        self.back_up()
+        self.create_private("novo")
+        self.do("ana", "edit", channel="novo", seq=1, message="outro segredo")
+        self.assert_kept(self.restore())
+
+    def test_report_names_no_private_conversation(self):
+        group = self.do("ana", "group", members=["bia", "caio"])["channel"]
+        self.do("ana", "publish", channel=group, message="oi")
+        self.do("ana", "message", dst="bia", message="oi")
+        self.back_up()
+        for place in {"channel": group}, {"dst": "bia"}:
+            self.do("ana", "delete", seq=1, **place)
+        restored = self.restore()
+        self.assert_kept(restored, deleted_posts=2)
+        self.assertEqual(
+            (restored.kept.names[Kept.DELETED_POSTS], restored.state.has_channel(group)), (set(), True)
+        )
+
+    def test_flood_stays_deleted_as_one_range_that_readers_skip(self):
+        self.back_up()
+        self.do("root", "delete_recent", which="caio")
+        ranges = self.restore().settings.posts.bulk_deleted("forum")
+        self.assertTrue(ranges)
+        self.assertEqual(ranges, self.board.state.settings.posts.bulk_deleted("forum"))
+
+    def test_deleted_post_loses_even_more_reactions_than_one_command_removes(self):
+        self.do("ana", "react", channel="forum", seq=ANSWER, emoji="👍")
+        self.back_up()
+        self.do("caio", "delete", channel="forum", seq=ANSWER)
+        with patch("bulletin.core.board.handlers.leftovers.ROWS_AT_ONCE_MAX", 0):
+            settings = self.restore().settings
+        self.assertFalse(settings.by_subject(REACTION) or settings.get_all(LEFTOVERS))
 
     def test_expired_posts_stay_so(self):
         self.back_up()
@@ -427,6 +533,30 @@ class ChannelTests(RestoreCase):
         self.do("ana", "close_report", report=report, delete=True)
         self.assert_kept(self.restore(), closed_reports=1, deleted_posts=1)
 
+    def test_closed_report_does_not_return_the_file_of_a_deleted_post(self):
+        self.do("caio", "report", channel="forum", seq=QUESTION)
+        self.do("bia", "delete", channel="forum", seq=QUESTION)
+        self.back_up()
+        [report], [file] = self.board.state.settings.reports.by_id, self.board.state.settings.by_subject(FILE)
+        self.do("ana", "close_report", report=report)
+        self.assertIsNone(self.restore().settings.get(FILE, file))
+        for name in "forum", "bia":
+            self.assertEqual([*self.bring_back(name).settings.reports.by_id], [report])
+
+    def test_deleted_public_channel_is_closed_in_the_trash(self):
+        self.back_up()
+        self.set("ana", "removido", channel="forum")
+        settings = self.restore().settings
+        self.assertNotIn("forum", settings.channels.readable_by("bia"))
+
+    def test_deleted_space_is_one_item_in_the_trash(self):
+        self.create_space("turma")
+        channel = self.do("ana", "add_space_channel", space="turma", title="Provas")["channel"]
+        self.back_up()
+        for name in channel, "turma":
+            self.set("ana", "removido", channel=name)
+        self.assertEqual([*self.restore().settings.by_subject(TRASHED)], ["turma"])
+
     def test_deleted_space_returns_into_the_trash_without_webhooks_and_links(self):
         self.create_space("turma", "bia", "caio")
         self.do("ana", "create_webhook", channel="turma", name="alerta", key=key("alerta"))
@@ -464,6 +594,8 @@ class ChannelTests(RestoreCase):
         for channel in "apagado", "movido":
             for user, role in ("bia", None), ("caio", None), ("caio", "membro"):
                 self.set("ana", "papel", role, channel=channel, which=user)
+            for user, seconds in ("bia", 60), ("caio", 60), ("caio", None):  # A mute is no change of role.
+                self.set("ana", "silenciado", seconds, channel=channel, which=user)
         self.set("ana", "removido", channel="apagado")
         self.set("ana", "espaco", "turma", channel="movido")
         settings = self.restore().settings
@@ -525,7 +657,11 @@ class ChannelTests(RestoreCase):
         self.back_up()
         for user in "ana", "bia", "caio":
             self.set(user, "papel", None, channel=group, which=user)
-        self.assertFalse(self.restore().state.has_channel(group))
+        restored = self.restore()
+        self.assertEqual(
+            (restored.state.has_channel(group), restored.kept.counts[Kept.DELETED_GROUPS]), (False, 1)
+        )
+        self.assertTrue(self.bring_back("bia").state.has_channel(group))
 
 
 class BringBackTests(RestoreCase):
@@ -545,6 +681,13 @@ class BringBackTests(RestoreCase):
             self.assertTrue(settings.get_all(TOKEN, "bia") and settings.get_all(TOKEN, "robo"))
             self.assertEqual(settings.get_all(ROLE, "diretoria"), {"ana": "dono", "bia": "membro"})
             self.assert_kept(restored, removed=["caio"])
+
+    def test_person_returns_with_her_anonymous_question(self):
+        self.set("ana", "anonimas", channel="forum")
+        seq = self.do("bia", "ask_anonymously", channel="forum", message="Por quê?")["seq"]
+        self.back_up()
+        self.board.erase("bia")
+        self.assertIn(("forum", seq), self.bring_back("bia").texts())
 
     def test_person_stays_blocked_and_her_invitation_stays_ended(self):
         self.set("root", "administrador", which="bia")
@@ -636,6 +779,16 @@ class SecondAttemptTests(RestoreCase):
         self.assert_kept(restored, deleted_posts=1, roles=["eva"], locked=["eva"], logins=["eva"])
         self.assertIsNone(restored.settings.get(KEEP_POSTS, "forum"))
 
+    def test_erasure_on_the_first_attempt_spares_a_channel_of_the_same_name(self):
+        self.create_private("gil", "bia")
+        self.back_up()
+        attempt = self.start_attempt()
+        attempt.register("gil")
+        attempt.erase("gil")
+        restored = self.restore_over(attempt)
+        self.assertEqual(restored.settings.get_all(ROLE, "gil"), {"ana": "dono", "bia": "membro"})
+        self.assertEqual(restored.texts()["gil", 1], "segredo")
+
     def test_original_board_counts_even_if_it_ends_with_the_backup(self):
         self.restore_monday()
         self.assert_kept(self.bring_back(over=self.data))
@@ -656,6 +809,12 @@ class SecondAttemptTests(RestoreCase):
             roles=["bia"], webhooks=1, locked=["bia", "caio"], logins=["ana", "bia", "caio"], deleted_posts=1,
             removed=["davi"], trashed=["forum"],
         )  # fmt: skip
+
+    def test_deletion_on_the_first_attempt_spares_another_post_of_the_same_number(self):
+        attempt = self.start_attempt()
+        seq = attempt.do("ana", "publish", channel="geral", message="engano")["seq"]
+        attempt.do("ana", "delete", channel="geral", seq=seq)
+        self.assertEqual(self.restore_over(attempt).texts()["geral", seq], "A senha é 123")
 
     def test_password_stays_locked_if_its_owner_has_logged_out_after_the_change(self):
         attempt = self.start_attempt()
