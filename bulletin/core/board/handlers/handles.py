@@ -46,10 +46,9 @@ def _may_change(settings: BoardSettings, actor: Actor, _command: Command, change
 
 def person_error(board: BoardState, user: str) -> Code | None:
     """Return why a user can't be in a handle, or None."""
-    users = board.settings.users
-    if not board.has_user(user) or users.is_erased(user) or board.settings.webhooks.has_name(user):
+    if not board.has_user(user) or board.settings.webhooks.has_name(user):
         return Code.NO_SUCH_USER
-    return Code.USER_REMOVED if users.is_banned(user) else None
+    return Code.USER_REMOVED if board.settings.users.is_banned(user) else None
 
 
 def _check_change(board: BoardState, actor: Actor, handle: str, change: HandleChange) -> None:
