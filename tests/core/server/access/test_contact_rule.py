@@ -261,6 +261,18 @@ class RuleTests(SchoolCase):
         board.set("prof", "papel", None, **CLUB, which="prof")
         self.expect(NEEDS_TEACHER, post)
 
+    def test_teacher_approves_a_channel_by_making_it_private(self):
+        self.board.do("prof", "channel", channel="sala")
+        self.board.set("prof", "papel", "membro", channel="sala", which="ana")
+        self.board.set("prof", "privado", channel="sala")
+        self.restrict("professores")
+        self.expect(None, write("publish", channel="sala", message="oi"))
+
+    def test_scheduled_post_is_refused_for_the_same_reason_as_an_ordinary_one(self):
+        self.restrict("professores")
+        at = self.board.cluster.now.wall + 60
+        self.expect(NEEDS_TEACHER, CHANNEL_WRITES[0], write("schedule", **CLUB, message="oi", at=at))
+
     def test_preview_lists_what_lacks_a_teacher_or_an_approval(self):
         def preview(**fields):
             reply = board.do("root", "preview_contact", contact="professores", **fields)

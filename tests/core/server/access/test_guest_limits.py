@@ -2,6 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.errors import Reason
 from bulletin.core.levels import SERVED_LEVEL
 from tests.core.server.access.guest_case import JOIN_KEY, MEMBER_KEY, GuestCase
 from tests.generated.board import OPERATOR, PASSWORD, CheckedBoard, Request
@@ -44,6 +45,18 @@ class WideningTests(GuestCase):
         self.expect("visitante_abre_canal", "eva", "restore", channel="salaries")
         self.assertNotIn("bia", self.people_seen_by("eva"))
         self.do("ana", "restore", channel="salaries")
+
+    def test_guest_moves_no_channel_into_a_space(self):
+        self.do("ana", "set", setting="papel", channel="notes", which="eva", value="dono")
+        self.do("ana", "set_roles", space="course", owners=["eva"])
+        self.expect(
+            Reason.NOT_FOR_GUESTS.word, "eva", "set", setting="espaco", channel="notes", value="course"
+        )
+
+    def test_guest_cannot_find_a_space_by_leaving_it(self):
+        self.do("ana", "create_space", space="merger")
+        for name in "merger", "notes":
+            self.expect("sem_permissao", "eva", "set_roles", space=name, remove=["eva"])
 
     def test_only_its_own_guests_are_told_that_a_channel_is_in_the_trash(self):
         self.do("ana", "set", setting="papel", channel="notes", which="eva", value="membro")

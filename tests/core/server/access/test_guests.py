@@ -377,6 +377,12 @@ class DemotionTests(GuestCase):
             for user in "bia", "robo":
                 self.assertEqual("erro" not in self.send(user, "history", channel="salaries"), reads, user)
 
+    def test_new_bot_does_not_limit_its_owner_while_the_board_is_open(self):
+        self.mark("bia")
+        self.operate("set", setting="politica", value="contas")
+        self.do("bia", "add_bot", name="robo", key=BOT_KEY)
+        self.do("bia", "history", channel="salaries")
+
     def test_guest_who_sets_the_board_up_anew_is_a_guest_no_longer(self):
         self.mark("bia")
         self.operate("create_link", kind="setup", key=MEMBER_KEY)

@@ -367,6 +367,12 @@ class LinkTests(SpaceTestCase):
         self.roles(self.caio, members=["dora"])
         self.assertEqual(self.done("space_members", **self.bia, space=SPACE)["removed"], [])
 
+    def test_a_repeated_removal_does_not_let_somebody_return(self):
+        self.link(self.caio)
+        for _ in range(2):
+            self.change(self.bia, "papel", None, channel=SPACE, which="dora")
+        self.refused_for("removido_do_espaco", "join_space", self.dora, key=KEY)
+
     def test_a_link_ends_when_revoked_or_replaced_or_its_author_loses_the_permission(self):
         for author, end in (
             (self.bia, lambda: self.done("revoke_link", **self.caio, space=SPACE, link=token_id(KEY))),
