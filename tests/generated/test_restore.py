@@ -214,6 +214,13 @@ class HandleTests(RestoreCase):
         self.assertEqual(self.restore().settings.handles.people_in("oncall"), ["ana"])
         self.assertEqual(self.bring_back("bia").settings.handles.people_in("oncall"), ["ana", "bia"])
 
+    def test_person_whom_the_backup_has_removed_is_in_no_handle(self):
+        self.set("root", "banido", which="caio")
+        self.back_up()
+        self.set("root", "banido", None, which="caio")
+        self.do("root", "set_handle", name="oncall", members=["ana", "caio"])
+        self.assertEqual(self.restore().settings.handles.people_in("oncall"), ["ana"])
+
     def test_deleted_handle_stays_deleted_and_keeps_nobody(self):
         self.do("root", "set_handle", name="oncall", remove=True)
         handles = self.bring_back("bia").settings.handles

@@ -30,6 +30,7 @@ from bulletin.core.board.model import Post, StreamKind, split_post_key
 from bulletin.core.board.reading.seq_ranges import range_of
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.setting_ends import values_of_post
+from bulletin.core.board.setting_rules import Ends
 from bulletin.core.board.setting_values import Trashed
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -244,9 +245,13 @@ class _Merger:
         settings, later_values = self._settings, self._later.settings.get_all(setting, subject)
         if settings.get_all(setting, subject) == later_values:
             return
+        rule = RULES[setting]
         for which in sorted({*settings.get_all(setting, subject), *later_values}):
             backup, later = settings.get(setting, subject, which), later_values.get(which)
-            merged = merge_values(RULES[setting].merge, backup, later)
+            user = subject if rule.of_user else which
+            if backup is None and Ends.WITH_REMOVAL in rule.ends and settings.users.is_banned(user):
+                continue  # The later board has readmitted this person, but the restore removes them again.
+            merged = merge_values(rule.merge, backup, later)
             if merged != backup and self._scope.compares_value(setting, subject, which, (backup, later)):
                 settings.set(setting, subject, which, merged)
                 self._report.add_value(setting, subject, which, merged)
