@@ -568,6 +568,10 @@ class Reason(Enum):
         "envio_imediato",
         N_("This operation posts at once, and accepts no time. To post later, use 'schedule'."),
     )
+    POSTS_WITH_NAME = (
+        "envio_com_nome",
+        N_("This operation shows your name, so nothing was posted. To hide it, use 'ask_anonymously'."),
+    )
     TIME_IS_PAST = ("hora_passada", N_("That time is past. Choose a later one."))
     TIME_IS_SKIPPED = (
         "hora_inexistente",

@@ -214,6 +214,7 @@ WIRE_PORTUGUESE: Final = {
     'This name is reserved. Choose another one.': 'Este nome é reservado. Escolha outro.',
     'This name is taken by an account that was removed from the board. If you are new here, choose another name: add a middle name, for example.': 'Este nome pertence a uma conta removida do mural. Se é a sua primeira vez, escolha outro nome: acrescente um sobrenome, por exemplo.',
     "This operation posts at once, and accepts no time. To post later, use 'schedule'.": "Esta operação publica na hora, então não aceita um horário. Para publicar depois, use 'schedule'.",
+    "This operation shows your name, so nothing was posted. To hide it, use 'ask_anonymously'.": "Esta operação mostra o seu nome, então nada foi publicado. Para ocultá-lo, use 'ask_anonymously'.",
     'This poll accepts only one answer. Choose one option.': 'Esta enquete aceita só uma resposta. Escolha uma opção.',
     'This poll has reached the limit of 5,000 voters for names without a password. Choose a password to vote.': 'Esta enquete atingiu o limite de 5.000 votantes para nomes sem senha. Escolha uma senha para votar.',
     'This poll is closed. Whoever closed it, or a moderator, can reopen it.': 'Esta enquete está encerrada. Quem a encerrou ou um moderador pode reabri-la.',

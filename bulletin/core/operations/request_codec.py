@@ -15,10 +15,12 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text import validation
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, Code, Reason, Refusal
+from bulletin.core.input_checks.yes_no import yes_or_no
 from bulletin.core.limits import (
     MESSAGE_BYTES_MAX,
     REQUEST_BYTES_MAX,
 )
+from bulletin.core.operations.anonymous import AskAnonymously
 from bulletin.core.operations.basics import PAGE_FIELDS, EditPost, History, Publish, React, Send
 from bulletin.core.operations.replies import (
     TOKEN_PREFIX,
@@ -145,15 +147,20 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
     )
     # The course's clients send a timestamp and no token, and may have fields of their own.
     if (token or timestamp is None) and isinstance(request, Write):
-        request = _refuse_time(request, inner) or request
+        request = _refuse_misplaced_field(request, inner) or request
     return DecodedRequest(header, clock, timestamp, sent, request, token, inner.get("agrupado") is True)
 
 
-def _refuse_time(request: Write, fields: dict[str, Any]) -> Refusal | None:
-    """Refuse a post with the time field of ``schedule``. Ignoring that would show the post too early."""
-    for name in ("quando", "at") if request.operation.result is Posted else ():
+def _refuse_misplaced_field(request: Write, fields: dict[str, Any]) -> Refusal | None:
+    """Refuse the unknown fields that a post can't ignore, since it would show too early or with a name."""
+    if request.operation.result is not Posted:
+        return None
+    for name in ("quando", "at"):
         if fields.get(name):
             return Refusal(Code.INVALID_FIELD, name, Reason.POSTS_AT_ONCE)
+    for name in () if isinstance(request, AskAnonymously) else ("anonima", "anonymous"):
+        if (flag := fields.get(name)) and not (isinstance(flag, str) and yes_or_no(flag) is False):
+            return Refusal(Code.INVALID_FIELD, name, Reason.POSTS_WITH_NAME)
     return None
 
 

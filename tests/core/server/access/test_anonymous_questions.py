@@ -102,6 +102,16 @@ class AnonymousQuestionTests(QuestionsTestCase):
             [self.post_at(1)[name] for name in ("id", "user", "anonymous")], ["a" * 32, "(anonymous)", True]
         )
 
+    def test_operation_that_shows_the_name_refuses_a_wish_to_hide_it(self):
+        for flag in {"anonymous": True}, {"anonima": 1}, {"anonymous": "yes"}:
+            self.refused_for(Reason.POSTS_WITH_NAME, "publish", self.bia, message="oi", **flag)
+            self.refused_for(
+                Reason.POSTS_WITH_NAME, "poll", self.bia, question="?", options=["a", "b"], **flag
+            )
+        for flag in False, "false", None:
+            self.done("publish", **self.bia, **HERE, message="oi", anonymous=flag)
+        self.done("ask_anonymously", **self.bia, **HERE, message="oi", anonymous=True)
+
     def test_bots_neither_ask_nor_look_up(self):
         self.refused_for(Reason.ANONYMITY_FOR_MEMBERS, "ask_anonymously", self.bot, message="oi")
         self.give_role("robo", "moderador")

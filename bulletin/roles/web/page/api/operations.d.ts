@@ -2426,6 +2426,7 @@ type ErrorReason =
   | 'nao_agendada'
   | 'agendada_mudou'
   | 'envio_imediato'
+  | 'envio_com_nome'
   | 'hora_passada'
   | 'hora_inexistente'
   | 'hora_distante'
