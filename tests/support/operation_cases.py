@@ -23,6 +23,8 @@ FURTHER_FIELDS = {
     "login": {"password": "a password"},
     "set": {"setting": "title", "channel": "geral", "value": "Geral"},
     "preview_contact": {"contact": "teachers"},
+    "preview_period": {"kind": "private", "days": 30},
+    "set_period": {"kind": "private"},
     "setup": {"policy": "open"},
     "upload": {"data": "eA=="},
 }
