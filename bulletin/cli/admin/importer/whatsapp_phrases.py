@@ -44,19 +44,28 @@ GROUP_EVENT: Final = re.compile(
 )
 """Matches a notice up to a colon. It takes a verb and a noun: a contact's name may have either."""
 
+_FROM_THE_GROUP: Final = (
+    r"(?:\s(?:(?:from\s)?(?:the|this)|d[oa]|del|de\sla)\s(?:group|grupo|community|comunidade?))?"
+)
+
 DEPARTURE: Final = re.compile(
-    r"(.+)\s(?:left|was\sremoved|saiu|foi\sremovid[oa](?:\(a\))?|salió)(?:\s(?:the|do|del)\s(?:group|grupo))?"
-    r"|.*\b(?:removed|removeu|eliminó\sa|[Ee]liminaste\sa|quitó\sa|ha\srimosso|a\sretiré)\s(.+?)"
-    r"(?:\s(?:from\sthe|do|del)\s(?:group|grupo))?"
-    r"|(Saliste|Saiu)(?:\s(?:del|do)\sgrupo)?|.+\s(te|o)\s(?:eliminó|removeu)"
+    r"(.+)\s(?:left|(?:was|were)\sremoved|saiu|saíram|(?:foi|foram)\sremovid[oa]s?(?:\(a\))?|salió|salieron)"
+    rf"{_FROM_THE_GROUP}"
+    r"|.*\b(?:removed|[Rr]emoveu|eliminó\sa|[Ee]liminaste\sa|quitó\sa|ha\srimosso|a\sretiré)\s(.+?)"
+    rf"{_FROM_THE_GROUP}"
+    rf"|(Saliste|Saiu){_FROM_THE_GROUP}|.+\s(te|o)\s(?:eliminó|removeu){_FROM_THE_GROUP}"
+    r"|(\+.+)\s(?:changed\sto|mudou\spara|cambió\sa)\s\+.+"
     r"|(.+)\s(?:hat\sdie\sGruppe\sverlassen|a\squitté\sle\sgroupe|est\sparti(?:\(e\)|e)?|ha\sabbandonato)"
     r"|.+\sha(?:s)?t\s(.+)\sentfernt"
 )
-"""Matches a notice that people have left or were removed. Its last group has their names."""
+"""Matches a notice that people have left, were removed, or gave up a number. Its last group has their names."""
+
+_UNQUOTED: Final = '[^"“„«]'
+"""Stops before a group's new name, which its members can choose."""
 
 ARRIVAL: Final = re.compile(
-    r"(.+?)\s(?:joined|was\sadded|entrou|foi\sadicionad[oa]|se\sunió)\b.*"
-    r"|.*\b(?:added|adicionou|añadió\sa|[Aa]ñadiste\sa|agregó\sa)\s(.+)"
+    rf"({_UNQUOTED}+?)\s(?:joined|was\sadded|entrou|foi\sadicionad[oa]|se\sunió)\b.*"
+    rf"|{_UNQUOTED}*\b(?:added|adicionou|añadió\sa|[Aa]ñadiste\sa|agregó\sa)\s(.+)"
     r"|.+\s(te)\s(?:añadió|agregó)|(Te)\suniste\b.*"
 )
 """Like `DEPARTURE`, for people who have joined or were added."""

@@ -310,6 +310,12 @@ class DepartureTests(ImportCase):
             ("Gil salió del grupo.", "Gil se unió usando el enlace de invitación de este grupo"),
             ("Eliminaste a Gil", "Dora añadió a Rui y Gil"),
             ("Se eliminó a Gil.", "Gil: voltei"),
+            ("Rui and Gil were removed", "Gil joined from the community"),
+            ("Dora removed Gil from the community", "Dora added Gil"),
+            ("Rui e Gil saíram", "Gil foi adicionado"),
+            ("Removeu Gil", "Gil foi adicionado"),
+            ("Gil saiu da comunidade", "Gil foi adicionado"),
+            ("Rui y Gil salieron del grupo", "Dora añadió a Gil"),
             ("Gil hat die Gruppe verlassen", "Gil: <Media omitted>"),
         ):
             self.assertEqual(self.excluded("Dora: oi", "Gil: oi", departure), ["Gil"], departure)
@@ -320,6 +326,12 @@ class DepartureTests(ImportCase):
         self.assertEqual(self.excluded(*entries[:-1], 'Pai changed the subject to "Gil left"'), [])
         self.assertEqual(self.excluded(*entries[:-1], "Gil removed Pai e Mãe"), ["Pai e Mãe"])
         self.assertEqual(self.excluded(*entries), ["Gil"])
+        for title in "Pai added Gil and Lia", "Hoje, Gil joined us":
+            self.assertEqual(self.excluded(*entries, f'Pai changed the subject to "{title}"'), ["Gil"])
+
+    def test_number_that_was_given_up_gets_no_access(self):
+        old, new = "+55 11 98765-4321", "+55 11 91111-2222"
+        self.assertEqual(len(self.excluded("Dora: oi", f"{old}: oi", f"{old} changed to {new}")), 1)
 
     def test_iphone_and_phone_numbers(self):
         entries = (
