@@ -291,15 +291,18 @@ class SlackExport:
         yield Part(list(map(self._channel, private)), list(colleagues.values()))
 
     def _read_users(self) -> dict[str, Person]:
-        people, teams = {}, {}
+        people, teams, owners = {}, {}, []
         for user in self._index(_USERS if _USERS in self._indexes else _ORGANIZATION_USERS):
             if id_ := _name(user, "id"):
                 people[id_] = _person(id_, user, _node(user.get("profile")))
                 self._omissions.update(() if people[id_].is_inactive else _unimported_details(user))
                 if (team := _name(user, "team_id")) and "enterprise_user" not in user:
                     teams[id_] = team
+                    if user.get("is_primary_owner") is True:
+                        owners.append(team)
         # The list may include people of other companies, who could read only the channels shared with them.
-        own_team = mode(teams.values()) if teams else ""
+        # They can outnumber the staff, so the majority decides only if the workspace's owner is unknown.
+        own_team = owners[0] if len(owners) == 1 else mode(teams.values() or [""])
         return people | {
             id_: attrs.evolve(people[id_], is_guest=True)
             for id_, team in teams.items()

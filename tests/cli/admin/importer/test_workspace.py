@@ -230,6 +230,14 @@ class PeopleTests(WorkspaceCase):
         self.assertEqual(outsiders - self.setting("turma", "papel").keys(), {"fora8"})
         self.assertTrue(all(self.people()[name]["guest"] for name in outsiders))
 
+    def test_people_of_another_company_are_guests_even_if_they_outnumber_the_staff(self):
+        files = company()
+        for user in files["users.json"]:
+            user["team_id"] = "T2"
+        files["users.json"][0] |= {"team_id": "T1", "is_primary_owner": True}
+        self.imports(self.zip(files))
+        self.assertEqual([self.people()[name].get("guest") for name in ("dora", "edu")], [None, True])
+
     def test_of_an_organization_only_this_workspaces_members_get_accounts(self):
         files = company()
         files["org_users.json"] = [*files.pop("users.json"), {"id": "U6", "name": "longe"}]
