@@ -129,10 +129,10 @@ class Plan:
         self.encodings: Final[dict[str, str]] = {}
         self.channels: Final[list[PlannedChannel]] = []
         self.authors: Final[dict[str, Author]] = {}
-        self.by_key: Final[dict[str, tuple[Person, Author]]] = {}
+        self._by_key: Final[dict[str, tuple[Person, Author]]] = {}
         """The people who get an account, by their keys in the export."""
         self._export_digests: Final[dict[bool, blake2b]] = {}
-        """By `Channel.is_private`."""
+        """One for the channels that the export lists as private, and one for the others."""
 
     @property
     def export(self) -> str:
@@ -148,6 +148,10 @@ class Plan:
         id_ = blake2b(person.key.encode(errors="replace"), digest_size=8).hexdigest()
         mark = f"{self.export}-{id_}" if person.has_id else self.export
         return mark + BOT_SUFFIX if all(each.is_bot for each in author.people) else mark
+
+    def members_of(self, channel: PlannedChannel) -> list[tuple[Person, Author]]:
+        """Return a channel's members in the export, except those who get no account."""
+        return [self._by_key[key] for key in channel.members if key in self._by_key]
 
     def add(self, channels: Sequence[Channel], progress: Callable[[int, int], object]) -> None:
         """Read all messages.
@@ -192,16 +196,16 @@ class Plan:
         silent = [
             person
             for person in colleagues
-            if not (person.key in self.by_key or person.is_inactive or self.namer.is_skipped(person))
+            if not (person.key in self._by_key or person.is_inactive or self.namer.is_skipped(person))
         ]
         if len(self.authors) + len(silent) > AUTHORS_MAX:  # A large community has mostly onlookers.
             readers = {key for channel in self.channels if channel.is_private for key in channel.members}
             silent = [person for person in silent if person.key in readers]
         for person in silent:
             self._author(person)
-        for key in self.by_key.keys() & (listed | members):
-            self.by_key[key][1].has_left = False
-        self.omissions[Omission.PEOPLE] = len(listed - self.by_key.keys())
+        for key in self._by_key.keys() & (listed | members):
+            self._by_key[key][1].has_left = False
+        self.omissions[Omission.PEOPLE] = len(listed - self._by_key.keys())
 
     def _add_to_export_digest(self, channel: Channel, message: Message) -> None:
         if channel.is_private not in self._export_digests:
@@ -260,7 +264,7 @@ class Plan:
         author = self.authors[name]
         if person not in author.people:
             author.people.append(person)
-            self.by_key[person.key] = person, author
+            self._by_key[person.key] = person, author
         return author
 
     def _reactions(self, message: Message) -> dict[str, list[str]]:

@@ -64,7 +64,7 @@ _ACCOUNTS: Final = {
     "taken": N_("name is taken"),
 }
 
-_MARKS: Final = {"guest": N_("guest"), "left": N_("has left, no link")}
+_FLAGS: Final = {"guest": N_("guest"), "left": N_("has left, no link")}
 
 _NAMES_SHOWN_MAX: Final = 10
 
@@ -189,16 +189,16 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
         else:
             account = "existing" if person.has_password else "unprotected"
         flags = {"guest": author.is_guest, "left": author.has_left and not author.is_inactive}
-        mark = {flag: True for flag, is_set in flags.items() if is_set and account in ("new", "imported")}
+        shown = {flag: True for flag, is_set in flags.items() if is_set and account in ("new", "imported")}
         admin.show.record(
             type="author",
             user=author.name,
             original=author.original,
             posts=author.posts,
             account=account,
-            **mark,
+            **shown,
         )
-        kind = ", ".join(map(admin.show.translate, [_ACCOUNTS[account], *map(_MARKS.__getitem__, mark)]))
+        kind = ", ".join(map(admin.show.translate, [_ACCOUNTS[account], *map(_FLAGS.__getitem__, shown)]))
         described = ", ".join(map(_describe, author.people))
         cells = author.name, described, str(author.posts), kind
         rows.append(tuple(map(escape_controls, cells)))
@@ -243,7 +243,7 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
             admin.show.notice(template, names=", ".join(names[:_NAMES_SHOWN_MAX] + more))
 
     private = (channel for channel in plan.channels if channel.is_private and not target.is_finished(channel))
-    readers = (plan.by_key[key][1] for channel in private for key in channel.members if key in plan.by_key)
+    readers = (author for channel in private for _, author in plan.members_of(channel))
     mapped = [
         target.people[name] for name in sorted(plan.namer.mapped & plan.authors.keys() & target.people.keys())
     ]

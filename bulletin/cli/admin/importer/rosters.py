@@ -36,14 +36,12 @@ class Rosters:
         self._inactive: Final = target.inactive_names(plan)
         self.omissions: Final[Omissions] = Counter()
         self.by_channel: Final = {
-            channel.name: self._roster(channel)
-            for channel in plan.channels
-            if not (target.posts_done(channel) or target.is_finished(channel))
+            channel.name: self._roster(channel) for channel in plan.channels if target.needs_roster(channel)
         }
 
     def _roster(self, channel: PlannedChannel) -> Roster:
         target, has_joining = self._target, self._target.settings.get(JOINING)
-        listed = [self._plan.by_key[key] for key in channel.members if key in self._plan.by_key]
+        listed = self._plan.members_of(channel)
         owner, members = "", set()
         for person, author in listed:
             if author.name in self._inactive or not target.can_be_member(author.name):
@@ -55,7 +53,7 @@ class Rosters:
                 owner = author.name
             if channel.is_private or person.is_guest or (joins and has_joining) or author.name == owner:
                 members.add(author.name)
-            elif joins and person.has_id:  # A chat has no channels to choose from.
+            elif joins and person.has_id:  # Only Slack has memberships of public channels.
                 self.omissions[Omission.MEMBERSHIPS] += 1
         self.omissions[Omission.OWNERS] += bool(channel.creator) and not owner
         former = channel.authors.difference((author.name for _, author in listed), self._inactive)

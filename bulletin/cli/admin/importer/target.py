@@ -59,8 +59,13 @@ class Target:
     def is_finished(self, channel: PlannedChannel) -> bool:
         return self.posts_done(channel) == channel.posts
 
+    def needs_roster(self, channel: PlannedChannel) -> bool:
+        """Return whether an earlier run may not have given all roles. They come before the first post."""
+        return not (self.posts_done(channel) or self.is_finished(channel))
+
     def new_authors(self, plan: Plan) -> list[Author]:
-        known = {*self.people, *self.own, *self.progress.erased}  # A webhook hides the bot with its name.
+        # `people` lacks an imported bot once a webhook has taken its name, but `own` still has it.
+        known = {*self.people, *self.own, *self.progress.erased}
         return [author for author in plan.authors.values() if author.name not in known]
 
     def erased_authors(self, plan: Plan) -> set[str]:
@@ -171,10 +176,10 @@ async def with_progress(admin: Admin, target: Target, plan: Plan) -> Target:
     own = {name for name, author in plan.authors.items() if marks.get(name) == plan.mark(author)}
     # In version 2, an account's mark named only the export, and not the person.
     participants = set().union(*(channel.participants for channel in plan.channels))
-    vague = participants.intersection(progress.users) - own
-    kept = _reformatted_channels(plan, target, progress) if vague else frozenset()
+    from_version_2 = participants.intersection(progress.users) - own
+    kept = _reformatted_channels(plan, target, progress) if from_version_2 else frozenset()
     target = attrs.evolve(target, progress=progress, kept=kept)
-    return attrs.evolve(target, own=frozenset(own | (vague - _unproven_readers(plan, target))))
+    return attrs.evolve(target, own=frozenset(own | (from_version_2 - _unproven_readers(plan, target))))
 
 
 def _reformatted_channels(plan: Plan, target: Target, progress: ImportProgress) -> frozenset[str]:
@@ -201,7 +206,6 @@ def _unproven_readers(plan: Plan, target: Target) -> set[str]:
     for channel in plan.channels:
         if target.progress.sources.get(channel.name) == channel.source:
             proven |= channel.participants
-        if channel.is_private and not (target.posts_done(channel) or target.is_finished(channel)):
-            members = (plan.by_key[key][1].name for key in channel.members if key in plan.by_key)
-            readers.update(channel.participants, members)
+        if channel.is_private and target.needs_roster(channel):
+            readers.update(channel.participants, (author.name for _, author in plan.members_of(channel)))
     return readers - proven

@@ -150,9 +150,8 @@ def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewC
     if new.is_archived:
         settings.set(ARCHIVED, channel, "", True)
     for user in members:
-        if user == new.owner or not settings.roles.role_in(
-            channel, user
-        ):  # The first channel may have roles.
+        # The board's first channel may have roles already, which must not be lowered.
+        if user == new.owner or not settings.roles.role_in(channel, user):
             assign_role(board, actor, channel, user, OWNER if user == new.owner else MEMBER)
     audit(settings, actor, IMPORTED_CHANNEL, channel, "", True)
 
