@@ -25,6 +25,7 @@ from bulletin.cli.admin.importer.target import Target, fetch_target, with_progre
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.archive import Archive
+from bulletin.cli.arguments import REPEATED_TEXT
 from bulletin.cli.lists.preview import notify_of_encodings
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument, command
 from bulletin.cli.progress import Progress
@@ -104,6 +105,7 @@ def _parse_zone(text: str) -> tzinfo:
             "timezone", OptionType(_parse_zone), N_("the time zone of a WhatsApp chat, if not this machine's")
         ),
         Option("date-order", choice(*DateOrder), N_("the order in a WhatsApp chat's dates: dmy, mdy or ymd")),
+        Option("bring-back", REPEATED_TEXT, N_("import this deleted channel again; may be repeated")),
         Option("dry-run", FLAG, N_("only show what would be imported")),
         YES,
     ),
@@ -128,7 +130,8 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
     namer = Namer(Renames(names), target.people, channel)
     plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=is_private)
     await admin.run_in_thread(partial(_fill, plan, read, channel))
-    target = await with_progress(admin, target, plan)
+    bring_back = [name.lstrip("#") for name in options["bring_back"] or ()]
+    target = await with_progress(admin, target, plan, bring_back)
     rosters = Rosters(plan, target)
     show_preview(admin, plan, target, rosters)
     if show_conflicts(admin, plan, target):

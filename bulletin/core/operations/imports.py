@@ -151,6 +151,7 @@ class ImportProgress(Reply):
     :param unused: the existing channel that can take a public channel's history, if any.
     :param marks: the source of each user whose source is that in the request, followed by a hyphen and more.
     :param private: the imported channels that are private now.
+    :param deleted: the channels that were deleted permanently, imported or not.
     :param level: the board's level, which decides what an import can write.
     """
 
@@ -162,6 +163,7 @@ class ImportProgress(Reply):
     unused: Annotated[str, Field("sem_uso unused", validation.name, "")] = ""
     marks: Annotated[dict[str, str], Field("marcas marks", _sources, {})] = attrs.Factory(dict)
     private: Annotated[tuple[str, ...], Field("privados private", _NAMES, ())] = ()
+    deleted: Annotated[tuple[str, ...], Field("removidos deleted", _NAMES, ())] = ()
     level: Annotated[int, number_field("nivel level", 0, CLOCK_MAX, SERVED_LEVEL)] = SERVED_LEVEL
     has_profiles: Annotated[bool, Field("perfis profiles", is_true, default=False)] = False
 

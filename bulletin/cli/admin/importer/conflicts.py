@@ -64,16 +64,26 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
         admin.show.notice(kind)
         for old, new in pairs:
             admin.show.console.print_error(escape_controls(f"    {old} = {new or placeholder}"))
-    if _IMPORTED_CHANNELS in lines and plan.is_private:
-        admin.show.notice(
-            N_("If the earlier import was a public one from WhatsApp, repeat it with --public.")
-        )
+    if _IMPORTED_CHANNELS in lines:
+        _suggest_audience(admin, plan, target)
     stuck = [
         each.name for each in unfinished if target.posts_done(each) is not None and each.authors & erased
     ]
     if stuck:
         admin.show.notice(_UNFINISHED_CHANNELS, channels=", ".join(stuck))
     return bool(lines)
+
+
+def _suggest_audience(admin: Admin, plan: Plan, target: Target) -> None:
+    """Name the option that a repeated import may lack."""
+    if plan.is_private:
+        admin.show.notice(
+            N_("If the earlier import was a public one from WhatsApp, repeat it with --public.")
+        )
+    elif any(
+        not each.is_private for each in target.taken_channels(plan) if each.name in target.progress.private
+    ):
+        admin.show.notice(N_("If the earlier import had --private, add it again."))
 
 
 def _form(author: Author) -> str:

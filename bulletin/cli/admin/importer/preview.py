@@ -97,6 +97,21 @@ def show_preview(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -> 
         )
         admin.show.notice(template, command=admin.command("policy", "invite"))
     _warn(admin, plan, target)
+    _show_repetition(admin, plan, target)
+
+
+def _show_repetition(admin: Admin, plan: Plan, target: Target) -> None:
+    """Name what a later run adds. It may be a channel that a forgotten line of the file of names had skipped."""
+    if target.deleted:
+        template = N_(
+            "These channels were deleted, so they stay out: {names}. To import one again, with all its members "
+            "in the export, add --bring-back NAME."
+        )
+        admin.show.notice(template, names=", ".join(sorted(target.deleted)))
+    taken = {channel.name for channel in target.taken_channels(plan)}
+    new = [each.name for each in plan.channels if target.posts_done(each) is None and each.name not in taken]
+    if new and target.is_repetition(plan):
+        admin.show.notice(N_("This run adds these channels: {names}"), names=", ".join(new))
 
 
 def _lost_pins(plan: Plan, target: Target) -> int:
@@ -156,10 +171,11 @@ def _show_channels(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -
             **roles,
         )  # fmt: skip
         days = ("-" if time is None else format_time(time)[:10] for time in (first, last))
-        owner = escape_controls(roster.owner if roster else "") or "-"
-        rows.append(
-            (channel.name, *map(str, counts.values()), *days, owner, admin.show.translate(_READERS[readers]))
-        )
+        if roster:
+            access = escape_controls(roster.owner) or "-", admin.show.translate(_READERS[readers])
+        else:  # The export's owner and readers may be outdated.
+            access = (admin.show.translate(N_("unchanged")),) * 2
+        rows.append((channel.name, *map(str, counts.values()), *days, *access))
     headings = N_("channel"), N_("posts"), N_("replies"), N_("reactions"), N_("files")
     admin.show.table((*headings, N_("first"), N_("last"), N_("owner"), N_("readable by")), rows)
     for channel in plan.channels:

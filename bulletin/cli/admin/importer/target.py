@@ -1,6 +1,6 @@
 """Reads the target board's state, and checks an import plan against it."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any, Final
 
 import attrs
@@ -32,6 +32,7 @@ class Target:
     :param other_names: the titles of channels and the names of webhooks, which new names must avoid too.
     :param own: the accounts that an earlier run has created for the plan's authors.
     :param kept: the channels that an earlier version has imported from this export, with other formatting.
+    :param deleted: the channels that were deleted since an earlier run. They count as finished.
     """
 
     settings: Mapping[str, Any]
@@ -41,6 +42,7 @@ class Target:
     progress: ImportProgress = _NO_PROGRESS
     own: frozenset[str] = frozenset()
     kept: frozenset[str] = frozenset()
+    deleted: frozenset[str] = frozenset()
 
     @property
     def is_upgraded(self) -> bool:
@@ -53,11 +55,17 @@ class Target:
 
     def posts_done(self, channel: PlannedChannel) -> int | None:
         """Return how many posts an earlier run of the same import has written, or None if it has not created the channel."""
+        if channel.name in self.deleted:
+            return channel.posts
         is_begun = self.progress.sources.get(channel.name) == channel.source
         return self.progress.posts[channel.name] if is_begun or channel.name in self.kept else None
 
     def is_finished(self, channel: PlannedChannel) -> bool:
         return self.posts_done(channel) == channel.posts
+
+    def is_repetition(self, plan: Plan) -> bool:
+        """Return whether an earlier run has created any of the channels."""
+        return any(self.posts_done(channel) is not None for channel in plan.channels)
 
     def needs_roster(self, channel: PlannedChannel) -> bool:
         """Return whether an earlier run may not have given all roles. They come before the first post."""
@@ -169,8 +177,11 @@ async def fetch_target(admin: Admin) -> Target:
     return Target(await admin.board.settings(mine=True), people, channels, other_names)
 
 
-async def with_progress(admin: Admin, target: Target, plan: Plan) -> Target:
-    """Add what earlier imports have written. That needs the plan, which in turn needs the rest of the target."""
+async def with_progress(admin: Admin, target: Target, plan: Plan, bring_back: Collection[str] = ()) -> Target:
+    """Add what earlier imports have written. That needs the plan, which in turn needs the rest of the target.
+
+    :param bring_back: the deleted channels to import again.
+    """
     progress = await admin.board.ask(ListImports(_LEVEL, plan.export))
     marks = dict.fromkeys(progress.users, plan.export) | progress.marks
     own = {name for name, author in plan.authors.items() if marks.get(name) == plan.mark(author)}
@@ -178,7 +189,10 @@ async def with_progress(admin: Admin, target: Target, plan: Plan) -> Target:
     participants = set().union(*(channel.participants for channel in plan.channels))
     from_version_2 = participants.intersection(progress.users) - own
     kept = _reformatted_channels(plan, target, progress) if from_version_2 else frozenset()
-    target = attrs.evolve(target, progress=progress, kept=kept)
+    # Deleting all channels undoes an import, so that it can start over.
+    names = frozenset(channel.name for channel in plan.channels)
+    deleted = names.intersection(progress.deleted if names & progress.sources.keys() else ())
+    target = attrs.evolve(target, progress=progress, kept=kept, deleted=deleted.difference(bring_back))
     return attrs.evolve(target, own=frozenset(own | (from_version_2 - _unproven_readers(plan, target))))
 
 

@@ -68,11 +68,13 @@ class Writer:
             for author in target.new_authors(plan)
         )
         named = {name for name, person in target.people.items() if person.display_name}
+        # An earlier run has set its display names before any channel. Somebody may have removed one since.
+        unnamed = target.new_authors(plan) if target.is_repetition(plan) else target.unclaimed_authors(plan)
         # Display names come last, because one that looks like a later user's name would block that user.
         await self.require(
             (
                 SetSetting(OPERATOR, DISPLAY_NAME, which=author.name, value=author.display_name)
-                for author in target.unclaimed_authors(plan)
+                for author in unnamed
                 if author.display_name and author.name not in named
             ),
             tolerated=Code.NAME_IN_USE,

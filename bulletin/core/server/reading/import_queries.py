@@ -3,7 +3,7 @@
 from bulletin.core.board.access.profiles import has_profiles
 from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.handlers.imports import imported_count, unused_first_channel
-from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER, PRIVATE
+from bulletin.core.board.settings import ERASED, IMPORTED_CHANNEL, IMPORTED_USER, PRIVATE, REMOVED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.operations.imports import ImportProgress, ListImports
 from bulletin.core.server.reading.read_access import Askers, resolves
@@ -24,6 +24,7 @@ def _list_imports(board: StateMachine, _request: Request, query: ListImports) ->
         unused_first_channel(board, REVISION_OF_LEVEL[board.level]) or "",
         {name: user.source for name, user in users.items() if user.source.startswith(f"{query.source}-")},
         tuple(name for name in channels if settings.get(PRIVATE, name)),
+        tuple(settings.by_subject(REMOVED)),
         board.level,
         has_profiles(settings),
     )

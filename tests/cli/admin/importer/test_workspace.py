@@ -341,6 +341,42 @@ class RepetitionTests(WorkspaceCase):
         self.imports(self.zip(company()))
         self.assertEqual(self.rosters(), ROSTERS)
 
+    def test_deleted_channel_stays_deleted_when_links_are_renewed(self):
+        self.imports(self.zip(company()))
+        for channel in "turma", "chefia":
+            self.operate("set", setting="removido", channel=channel, value=True)
+        self.assertEqual(list(self.links(company())), ["dora", "edu", "fabi", "gil", "hugo"])
+        self.assertEqual(ROSTERS.keys() & self.operate("channels")["channels"], {"todos"})
+        self.assertRegex(self.err, "chefia, turma.*--bring-back")
+        self.imports(self.zip(company()), "--bring-back", "#chefia")
+        self.assertEqual(self.rosters(), ROSTERS | {"turma": {}})
+        self.assertNotIn("turma", self.operate("channels")["channels"])
+
+    def test_first_import_takes_the_name_of_a_deleted_channel(self):
+        self.operate("channel", channel="turma")
+        self.operate("set", setting="removido", channel="turma", value=True)
+        self.imports(self.zip(company()))
+        self.assertEqual(self.history("turma"), ["oi", "tchau"])
+
+    def test_removed_display_name_stays_removed(self):
+        files = company()
+        files["users.json"][3]["real_name"] = "Gil Paz"
+        self.imports(self.zip(files))
+        self.operate("set", setting="apelido", which="gil", value=None)
+        self.imports(self.zip(files))
+        self.assertEqual(self.people()["gil"]["display_name"], "")
+
+    def test_preview_names_the_channel_that_a_forgotten_file_of_names_had_skipped(self):
+        self.imports(self.zip(company()), *self.names("#chefia = -"))
+        self.assertEqual(self.run_import(self.zip(company()), "--dry-run", json_output=False), 0)
+        self.assertRegex(self.err, "adds.*: chefia\n")
+        self.assertRegex(self.out, "turma .* unchanged")
+
+    def test_refusal_points_to_a_forgotten_option_private(self):
+        self.imports(self.zip(company()), "--private")
+        self.assertEqual(self.run_import(self.zip(company()), "--yes"), 1)
+        self.assertIn("--private", self.err)
+
     def test_account_of_another_person_gets_no_private_channel(self):
         self.imports(self.zip(company()), *self.names("#chefia = -\ngil = fabi\nfabi = -"))
         self.assertEqual(self.run_import(self.zip(company()), "--yes"), 1)

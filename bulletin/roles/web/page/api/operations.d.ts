@@ -1321,6 +1321,8 @@ declare namespace Replies {
     marks?: Record<string, string>;
     privados?: string[];
     private?: string[];
+    removidos?: string[];
+    deleted?: string[];
     nivel?: number;
     level?: number;
     perfis?: SettingValues['perfis'];
