@@ -6,6 +6,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.importer.model import Omission
 from bulletin.cli.admin.importer.names import lookalike_forms
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
@@ -189,11 +190,19 @@ async def with_progress(admin: Admin, target: Target, plan: Plan, bring_back: Co
     participants = set().union(*(channel.participants for channel in plan.channels))
     from_version_2 = participants.intersection(progress.users) - own
     kept = _reformatted_channels(plan, target, progress) if from_version_2 else frozenset()
-    # Deleting all channels undoes an import, so that it can start over.
-    names = frozenset(channel.name for channel in plan.channels)
-    deleted = names.intersection(progress.deleted if names & progress.sources.keys() else ())
-    target = attrs.evolve(target, progress=progress, kept=kept, deleted=deleted.difference(bring_back))
+    deleted = _deleted_channels(plan, progress).difference(bring_back)
+    target = attrs.evolve(target, progress=progress, kept=kept, deleted=deleted)
     return attrs.evolve(target, own=frozenset(own | (from_version_2 - _unproven_readers(plan, target))))
+
+
+def _deleted_channels(plan: Plan, progress: ImportProgress) -> frozenset[str]:
+    """Return the plan's deleted channels, unless nothing is left of the import. Deleting all lets it start over."""
+    names = frozenset(channel.name for channel in plan.channels)
+    # With a newer export, the file of names skips the channels that are still there.
+    remaining = (
+        progress.sources if plan.omissions[Omission.SKIPPED_CHANNELS] else names & progress.sources.keys()
+    )
+    return names.intersection(progress.deleted) if remaining else frozenset()
 
 
 def _reformatted_channels(plan: Plan, target: Target, progress: ImportProgress) -> frozenset[str]:

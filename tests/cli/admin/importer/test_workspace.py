@@ -352,6 +352,13 @@ class RepetitionTests(WorkspaceCase):
         self.assertEqual(self.rosters(), ROSTERS | {"turma": {}})
         self.assertNotIn("turma", self.operate("channels")["channels"])
 
+    def test_deleted_channel_stays_deleted_when_the_others_are_skipped(self):
+        self.imports(self.zip(company()))
+        self.operate("set", setting="removido", channel="chefia", value=True)
+        accounts = [f"{user['name']} = {user['name']}" for user in company()["users.json"]]
+        self.imports(self.zip(company()), *self.names("\n".join(["#todos = -", "#turma = -", *accounts])))
+        self.assertNotIn("chefia", self.operate("channels")["channels"])
+
     def test_first_import_takes_the_name_of_a_deleted_channel(self):
         self.operate("channel", channel="turma")
         self.operate("set", setting="removido", channel="turma", value=True)
