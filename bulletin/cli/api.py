@@ -34,7 +34,11 @@ if TYPE_CHECKING:
     from bulletin.cli.command_runner import CommandRunner
 
 _ASSIGNMENT: Final = re.compile(r"([\w-]+)(=|:=|@)(.*)", re.DOTALL)
-"""The separator alone says how to read a value. So no text, such as ``@ana``, can make the command read a file."""
+"""Matches ``FIELD=VALUE``, ``FIELD:=JSON`` and ``FIELD@FILE``.
+
+Only the first separator says how to read the value. So a text such as ``@ana`` in ``message=@ana`` can't make
+the command read a file.
+"""
 
 _TYPE_NAMES: Final[dict[object, str]] = {
     str: "TEXT", str | bytes: "TEXT", int: "NUMBER", float: "NUMBER", bool: "true|false"
@@ -100,7 +104,8 @@ async def api(client: CommandRunner, operation: str | None, assignments: Sequenc
     if any(each.required and each.name == "user" and not fields.keys() & each.names for _, each in declared):
         client.options.require_user()
     has_password = any("password" in each.english and fields.keys() & each.names for _, each in declared)
-    # The runner's own client doesn't resolve SPACE/TITLE, and the runner can't tell which fields are channels.
+    # The runner's `Board` leaves ``SPACE/TITLE`` to the runner, which can't tell which of an operation's
+    # fields are channels. So this command needs a `Board` that resolves such paths itself.
     board = Board(client.link, client.board.user, careful=not client.options["exact"])
     guard = PlaintextGuard(client, client.show, client.ask_yes_or_no)
     if has_password:

@@ -54,7 +54,8 @@ async def _preview(host: CommandContext, channel: str, setting: str, value: Valu
     except Refused as refused:
         if refused.refusal.code is not Code.UNKNOWN_OPERATION:
             raise
-        # Level 26 can't tell whether any posts are concerned, and it drops no guests.
+        # A board at level 26 has no preview, so assume that posts are affected. At that level, no guest loses
+        # access to a channel that becomes private.
         return Consequences(publishes=setting == PRIVATE and not value, deletes=setting != PRIVATE)
 
 

@@ -50,7 +50,10 @@ def _with_text(confirmation: str, text: str | None) -> str:
 
 
 def _rejoin_time(host: CommandContext, at: str, text: str | None) -> tuple[str, str | None]:
-    """Undo a shell's split of a time such as ``8:00 pm``. A text of several words was quoted, and stays."""
+    """Rejoin a time such as ``8:00 pm``, which the shell has split into the time and the text.
+
+    A text of several words must have been quoted, so it is left as it is.
+    """
     if not text or len(text.split()) > 1:
         return at, text
     at, rest = split_time(host, at, text)

@@ -265,7 +265,10 @@ async def set_roles(
 
 
 async def _enrol_in_batches(board: Board, channel: str, users: Sequence[str]) -> bool:
-    """Add members, and return True. A group, or a channel in a space, takes no batches."""
+    """Add members in batches, and return whether that was possible.
+
+    The board refuses batches for a group conversation, and for a channel in a space.
+    """
     try:
         added = await board.set_roles(channel, dict.fromkeys(users, MEMBER))
     except Refused as refused:

@@ -43,7 +43,11 @@ YES: Final = Option("yes", FLAG, N_("confirm the action; any further question ge
 DRY_RUN: Final = Option("dry-run", FLAG, N_("only show what would change"))
 
 _SAFEGUARDS: Final = frozenset({DRY_RUN.name, "unless-in-use"})
-"""The options that hold a change back. A subcommand that lacks one refuses even its variable."""
+"""The options that keep a command from making a change.
+
+A subcommand that lacks one of them refuses to run even if only the option's environment variable is set.
+Otherwise it would make a change that the user meant to prevent.
+"""
 
 _MISSING: Final = N_("{missing} is missing. Type it like this: {usage}")
 
@@ -91,7 +95,8 @@ class Command:
     :param needs_user: whether it requires ``--user``.
     :param needs_proxy: whether it subscribes to new posts at the proxy.
     :param lists_channels: whether its output names channels that were not typed, and so needs their spaces.
-    :param covers_channel: whether its result covers a whole channel, and so could pass for a whole space's.
+    :param covers_channel: whether it acts on a whole channel. If the user names a space, a notice says that
+        only the space's first channel was covered.
     :param children: its subcommands, whose name follows its own arguments. The first is the default. ``run``
         receives the chosen one as ``subcommand``, with that one's parameters. A subcommand may be named after
         its first option, such as ``--latest-space``. That option then replaces the arguments and the name.
@@ -179,12 +184,12 @@ class Command:
                     near=near,
                     names=", ".join(each.name for each in named),
                 )
-            # An unset variable must not turn "user $NAME remove" into a list that reports success.
+            # If $NAME is unset, "user $NAME remove" must fail, and not list the users and report success.
             omitted = next((each for each in self.arguments if each.optional and not values[each.key]), None)
             if omitted and chosen is not self.children[0]:
                 usage = f"{line} {self.words_for(chosen, language)} {chosen.usage(language)}".strip()
                 raise UsageError(_MISSING, missing=language.translate(omitted.name), usage=usage)
-        elif not any(words[:count]):  # A script passes an empty name for none.
+        elif not any(words[:count]):  # Scripts pass an empty name to mean no name.
             words = []
         line = f"{line} {self.words_for(chosen, language)}"
         return values | chosen.parse_arguments(words, language, line) | {"subcommand": chosen}

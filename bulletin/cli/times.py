@@ -18,7 +18,7 @@ _DATE_AND_TIME: Final = re.compile("[0-9-]+[Tt ][0-9].*")
 """A date alone would mean midnight, which nobody expects."""
 _HOURS_ON_DIAL: Final = 12
 _HALF_DAY: Final = r"(?:[ap]m|[AP]M|Pm|[apAP]\.\s?[mM]\.?)"
-"""``Am`` is left out, since it begins a sentence."""
+"""Matches the spellings of ``am`` and ``pm``, except ``Am``, which may begin a text such as "Am I late?"."""
 _TWELVE_HOURS: Final = re.compile(rf"(.*?)(?<![0-9:-])([0-9]{{1,2}})(:[0-9]{{2}})?\s*({_HALF_DAY})")
 _TIME_IN_PIECES: Final = re.compile(
     rf"(?:[0-9]{{4}}-[0-9-]+\s+(?=[0-9]))?(?:\S*[0-9]\s+{_HALF_DAY}(?=[,:]?(?:\s|$))|\S+)"
@@ -30,7 +30,7 @@ _MORE_TIME: Final = re.compile(
     r"|(?:in\sthe|at|d[ae]|(?:de|por)\sla)\s(?:morning|afternoon|evening|night|manhã|mañana|tarde|noite|noche))\b",
     re.IGNORECASE,
 )
-"""Words that may go on with any time, in the chat's languages."""
+"""Matches words at the start of a text that may still be part of the time, in the chat's languages."""
 _DAY: Final = re.compile(
     r"(?:(?:on|next|every|this|de|n[ao]|el|tod[ao]|cada|próxim[ao])\s)*"
     r"(?:tonight|tomorrow|amanhã|mañana|(?:mon|tues|wednes|thurs|fri|satur|sun)days?"
@@ -41,9 +41,10 @@ _DAY: Final = re.compile(
 
 
 def split_time(host: CommandContext, at: str, text: str) -> tuple[str, str]:
-    """Return a time and the text after it, of which the first words may belong to the time, like ``pm``.
+    """Return the time and the text, after moving words such as ``pm`` from the text's start to the time.
 
-    :raises UsageError: the text may go on with the time in a way that `read_time` doesn't understand.
+    :raises UsageError: the text begins with words that may be part of the time, but `read_time` doesn't
+        understand them.
     """
     line = f"{at} {text}".strip()
     if " " not in at and (whole := _TIME_IN_PIECES.match(line)) and whole[0] != at:

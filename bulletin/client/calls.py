@@ -51,7 +51,8 @@ def find_operation(name: str) -> Operation:
     operations = public_operations()
     if OPERATIONS_BY_NAME.get(name) in operations:
         return OPERATIONS_BY_NAME[name]
-    name = re.split("[=:@]", name)[0]  # It may be a misplaced field, and so have a secret.
+    # The word may be a misplaced FIELD=VALUE. The message must not repeat the value, which may be a secret.
+    name = re.split("[=:@]", name)[0]
     near = closest_match(name, (each.name_in(Dialect.SERVICE) for each in operations))
     if near is None:
         message = N_("unknown operation {name}. The command 'api' lists the operations")
@@ -61,14 +62,19 @@ def find_operation(name: str) -> Operation:
 
 
 def is_required(field: Field) -> bool:
-    """Return whether `read_call` demands a field. The login names the user, and a setting needs its value."""
+    """Return whether the caller of `read_call` must give a field.
+
+    ``user`` is not required, because the login supplies it. A setting's ``value`` is, because leaving it out
+    would remove the setting.
+    """
     return (field.required and field.name != "user") or field.name == "valor"
 
 
 def read_call(name: str, fields: Mapping[str, Any], *, user: str, token: str | None, careful: bool) -> Call:
     """Build a request. Unlike the servers, refuse a field that has no effect, since it is probably a mistake.
 
-    :param user: like ``careful``, a default for the field of that name.
+    :param user: the default for the field ``user``.
+    :param careful: the default for the field ``careful``.
     :raises UsageError: the operation or a field is unknown, or a field would have no effect.
     :raises Refused: a field is missing or invalid.
     """
@@ -101,7 +107,10 @@ def _check_names(name: str, operation: Operation, given: Iterable[str]) -> None:
 
 
 def _check_omissions(operation: Operation, given: Mapping[str, Any]) -> None:
-    """Refuse what looks like an unset variable or a forgotten word. The defaults could open a private channel."""
+    """Refuse an empty field or a missing value, which may come from an unset variable or a forgotten word.
+
+    The servers would use the default instead. That could, for example, make a private channel public.
+    """
     if operation is SetSetting.operation and all(given.get(name, "") == "" for name in ("valor", "value")):
         raise UsageError(N_("the setting needs a value. To remove it, give value:=null, or None in Python"))
     # Servers read an empty text like an omitted field. They check the required ones themselves.

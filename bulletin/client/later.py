@@ -46,7 +46,7 @@ def _seconds(when: When) -> float:
 
 
 def _zone_of(when: When, present: str = "") -> str:
-    """Return the zone that a weekly post follows: that of its time, its present one, or this machine's."""
+    """Return a weekly post's time zone: that of ``when``, or else ``present``, or else this machine's."""
     return getattr(getattr(when, "tzinfo", None), "key", None) or present or local_zone()
 
 
@@ -190,7 +190,7 @@ class LaterOperations(CommunityOperations):
         elif at is None and post.is_weekly and post.is_stopped and post.at <= (now := time.time()):
             at = next_time(wall_time_of(post.at, post.time_zone, post.weekdays), now)
         if at is not None:
-            # With the days, the board moves a time that is on none of them.
+            # Keep a series of several days. If the new time is on none of them, the board moves it to one.
             days = post.weekdays if len(post.weekdays) > 1 and weekly is not False else ()
             request = partial(request, at=_seconds(at), time_zone=_zone_of(at, post.time_zone), weekdays=days)
         await self.ask(request())

@@ -63,7 +63,7 @@ def convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
             fields.setdefault(field, []).extend([value] if text or ... not in items else [])
         else:
             fields[field] = value
-    # A value has the type of its setting: 30 is a number of days, but a topic's text.
+    # A value's type depends on its setting: "30" is a number for a limit in days, but a text for a topic.
     if rule := RULES.get(wire_value("ajuste", fields.get("ajuste") or fields.get("setting"))):
         for field in fields.keys() & {"valor", "value"}:
             if not rule.values.accepts(fields[field]) and rule.values.accepts(_to_number(fields[field])):

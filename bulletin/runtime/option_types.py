@@ -61,9 +61,12 @@ class Option:
     :param default: the default as text, which is parsed like user input. Without one, the value is None.
     :param port: the port for endpoints that lack one. If not given, the port of ``default`` is used.
     :param needs: an option of the same command, or the key of an argument, without which this one is refused.
-    :param excludes: such names, with any of which it is refused. Only commands check these two, not roles.
-    :param idle_with: such names, with any of which it is accepted, but has no effect. A notice says so.
-    :param yields: whether an abbreviation that it shares with another option means that other, older one.
+    :param excludes: the options or arguments together with which this one is refused. Only commands check
+        ``needs`` and ``excludes``; roles don't.
+    :param idle_with: the options or arguments together with which this one has no effect. It is accepted
+        then, with a notice.
+    :param yields: whether this option leaves an abbreviation to an older option that shares it. That keeps a
+        new option from breaking scripts that abbreviate the older one.
     """
 
     name: str

@@ -36,7 +36,10 @@ from bulletin.system import SYSTEM
 from bulletin.transport.endpoints import TCP, quote_input
 
 _HYPHENATED_WORD: Final = re.compile(r"-(?!-|h$)")
-"""Whoever types ``-h`` wants help, which the usage error points to."""
+"""Matches a word that begins with one hyphen, and may be an argument, such as ``-draft``.
+
+``-h`` is left out. Whoever types it wants help, and the error for an unknown option says how to get that.
+"""
 
 _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
     r"-*[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*(?P<name>[a-z-]+)(=.*)?", re.DOTALL
@@ -72,7 +75,7 @@ def _has_content(path: Path) -> bool:
 
 
 def _kept_abbreviations(table: Sequence[Option]) -> dict[str, str]:
-    """Return the abbreviations that only an option which `yields` makes ambiguous, and whom they mean."""
+    """Map each abbreviation that an option which `yields` has made ambiguous to the older option."""
     older = {option.name for option in table if not option.yields}
     starts = (each.name[:length] for each in table if each.yields for length in range(1, len(each.name)))
     meanings = {start: [name for name in older if name.startswith(start)] for start in starts}

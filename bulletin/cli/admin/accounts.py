@@ -34,5 +34,6 @@ async def fetch_accounts(board: Board) -> AccountList:
 
 
 async def fetch_administrators(board: Board) -> list[str]:
-    found = await board.ask(FindPeople(ReadLevel.LINEARIZABLE, manage=True, limit=FOUND_MAX))  # they lead
+    # With ``manage``, the administrators come first, so the limit cuts off only other people.
+    found = await board.ask(FindPeople(ReadLevel.LINEARIZABLE, manage=True, limit=FOUND_MAX))
     return [person.name for person in found.people if person.is_administrator]

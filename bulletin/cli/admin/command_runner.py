@@ -76,7 +76,7 @@ class Admin(CommandJob):
     def __init__(self, options: Options, show: Printer, **arguments: Any) -> None:
         super().__init__(show, **arguments)
         self.options = options
-        # A corrected name could remove or erase the wrong person.
+        # Names are used exactly as typed. Correcting a spelling could remove or erase the wrong person.
         self.board = Board(ControlConnection(self), OPERATOR, careful=False)
 
     async def run(self) -> int:

@@ -94,9 +94,12 @@ async def warn_of_revoked_role(admin: Admin, name: str, *, administrator: bool, 
 async def remove_user(
     admin: Admin, name: str, *, is_removed: bool, keep_webhooks: bool, keep_invitations: bool
 ) -> None:
-    """Remove one person, name what stops with them, and replace the invitations that they could use.
+    """Remove one person, and replace the invitations with which they could come back.
 
-    :param is_removed: whether they were removed earlier. The invitations of today are not theirs then.
+    The output also names the bots and webhooks that stop working.
+
+    :param is_removed: whether they were removed earlier. No invitation is replaced then, because they have
+        had no access to the ones that were created since.
     """
     await warn_of_lost_roles(admin, [name])
     preview = await preview_removal(admin, [name])
@@ -255,7 +258,7 @@ async def _say_effects(
     effects = await preview_removal(admin, _affected(planned.values(), erases=erases))
     report_revoked(admin.show, effects.webhooks if erases or not keep_webhooks else (), dry_run=True)
     name_bots_and_channels(admin, effects)
-    if dry_run:  # Otherwise they are listed with their own question, once it is settled who leaves.
+    if dry_run:  # A real run lists the invitations later, when it asks whether to replace them.
         list_invitations(admin, effects)
 
 
@@ -306,7 +309,8 @@ async def _remove_listed(
                 if isinstance(result, Refusal):
                     why = describe_refusal(result, show.language)
                     raise UserError(N_("{name} was not removed: {why}"), name=name, why=why)
-                # Don't wait for the end: after an interruption, a second run can't see the first ones' spaces.
+                # Replace the invitations after the first batch. If the command is interrupted, a second run
+                # can no longer find out which spaces the people of that batch were in.
                 await invitations.carry_out()
     report_revoked(show, () if keep_webhooks else webhooks)
     show.say(N_("People removed: {number}"), number=len(chosen))

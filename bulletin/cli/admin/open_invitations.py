@@ -58,7 +58,7 @@ def list_invitations(admin: Admin, preview: RemovalPreview) -> None:
 
 @attrs.define
 class Replacement:
-    """The invitations that one run of a command replaces, as soon as it has changed somebody."""
+    """The invitations that a command will replace, as soon as it has removed or demoted the first person."""
 
     _admin: Admin
     _links: Sequence[UsableInvitation] = ()
@@ -111,9 +111,10 @@ def _one_for_each_place(links: Sequence[UsableInvitation]) -> list[UsableInvitat
 
 
 def _new_link(old: UsableInvitation, now: float) -> CreateLink:
-    """Return the request for a link that lasts as long as ``old``, and opens no more."""
+    """Return the request for a link that lasts as long as ``old``, and gives no more access."""
     days = min(LINK_DAYS_MAX, max(1, ceil((old.expires - now) / DAY)))
-    if old.space:  # As the operator's own, the new link would be able to do more than a teacher's.
+    # ``like`` keeps the old link's creator. A link of the operator's could do more than a teacher's.
+    if old.space:
         return CreateLink(
             OPERATOR, LinkKind.JOIN, new_link_key(), days=days, space=old.space, replaces=True, like=old.id
         )
@@ -130,7 +131,8 @@ async def _send(admin: Admin, requests: Sequence[Write]) -> list[Result | Refusa
 async def _revoke(admin: Admin, links: Sequence[UsableInvitation], *, has_code: bool) -> str:
     """End these links and the invitation code. Return the new code, if the board had one."""
     requests: list[Write] = [RevokeLink(OPERATOR, link.id, link.space) for link in links]
-    # Without any code, a board that has no administrator would seem to await its setup.
+    # The code is replaced, not removed. A board with neither a code nor an administrator would seem to await
+    # its setup.
     code = new_invitation_code(token_bytes) if has_code else ""
     if code:
         requests.append(SetSetting(OPERATOR, INVITE, value=code))
@@ -144,7 +146,8 @@ async def _replace(admin: Admin, links: Sequence[UsableInvitation], *, has_code:
     show, page = admin.show, (await admin.board.settings(mine=True))[PAGE_URL]
     originals = _one_for_each_place(links)
     requests = [_new_link(old, admin.now().wall) for old in originals]
-    results = await _send(admin, requests)  # This goes first, because a space's new link copies the old one.
+    # Create the new links before revoking the old ones, because a space's new link copies its old one.
+    results = await _send(admin, requests)
     code = await _revoke(admin, links, has_code=has_code)
     show.say(N_("The old invitations no longer work. Pass these on now, because they can't be shown again:"))
     if code:

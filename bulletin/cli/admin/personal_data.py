@@ -77,9 +77,10 @@ async def erase_accounts(
     after_lockout: Callable[[], Awaitable[None]],
     locked_out: Container[str] = (),
 ) -> tuple[int, list[str]]:
-    """Erase users with their bots. Return the number of deleted posts, and the users whom a report spares.
+    """Erase users with their bots. Return the number of deleted posts, and the users who were skipped.
 
-    Their passwords go last, so an erased account that has one is unfinished.
+    A user is skipped if a report keeps their posts as evidence. The password is erased last, so an erased
+    account that still has one shows that the erasure was interrupted.
 
     :param after_lockout: called whenever a user has lost their access, which is the first step.
     :param locked_out: those whose erasure has begun earlier.

@@ -38,7 +38,7 @@ _LABELS: Final = {
 
 
 def warn_of_gaps(admin: Admin, later: LaterData | None, unreadable: Mapping[Path, str]) -> None:
-    """Name the data that the comparison lacks."""
+    """Warn of later data that couldn't be compared with the backup, because it can't be read or applied."""
     notice = admin.show.notice
     for directory, why in unreadable.items():
         template = N_(
@@ -142,7 +142,7 @@ def _names(report: MergeReport, kind: Kept) -> list[str]:
 
 
 def merge_fields(later: LaterData | None, report: MergeReport | None) -> dict[str, Any]:
-    """Return the fields with which ``--json`` reports the same, or none if nothing was compared."""
+    """Return the preview's facts as fields for ``--json``. There are none if nothing was compared."""
     if later is None or report is None:
         return {}
     return {

@@ -49,7 +49,7 @@ def new_secret() -> str:
 
 
 def _parse_new_end(text: str) -> float:
-    """Return a guest's new end. 0 removes the end."""
+    """Return the time at which a guest's access will end. For ``-``, return 0, which means no end."""
     return 0.0 if text == "-" else parse_last_day(text)
 
 
@@ -83,7 +83,7 @@ async def _mute(
 async def _remove(admin: Admin, name: str, *, delete_recent: bool, everything: bool, **keeps: bool) -> None:
     admin.require_unambiguous_board()
     is_removed = (await _fetch_user(admin, name))["removed"]
-    del keeps["yes"]  # Its questions read that option themselves.
+    del keeps["yes"]  # The code that asks for confirmation reads ``--yes`` from the options.
     await departures.remove_user(admin, name, is_removed=is_removed, **keeps)
     _print_users(admin, [await _fetch_user(admin, name)])
     if delete_recent:
@@ -228,12 +228,13 @@ async def _free(admin: Admin, name: str, *, yes: bool) -> None:
         for webhook in webhooks:
             if webhook.channel:
                 await admin.board.revoke_webhook(webhook.channel, webhook.id)
-        if not all(webhook.channel for webhook in webhooks):  # An old webhook is one of the name's tokens.
+        # A legacy webhook has no channel. It is a token of the name, so removing the password revokes it.
+        if not all(webhook.channel for webhook in webhooks):
             await admin.board.set(settings.PASSWORD, None, which=name)
         await _show_webhook_name(admin, name, webhooks)
         return
     await _fetch_user(admin, name)
-    # Both roles end with the password.
+    # Without a password, the user is no longer an administrator or a teacher.
     await departures.warn_of_revoked_role(admin, name, administrator=True, teacher=True)
     warning = N_("Anybody will be able to take the name {name} and read its private messages.")
     await admin.warn_and_confirm(warning, yes=yes, name=name)
@@ -370,7 +371,8 @@ _SUBCOMMANDS: Final[tuple[Command, ...]] = (
         ),
         Argument("YYYY-MM-DD", "new_end", OptionType(_parse_new_end), optional=True),
         options=(KEEP_INVITATIONS, YES),
-        ignores=_FILE_FORMAT,  # A guest can't keep webhooks.
+        # ``--keep-webhooks`` is not among these options, because a guest can't keep webhooks.
+        ignores=_FILE_FORMAT,
     ),
     _declare("member", _make_member, N_("make a guest a member, who can read all public channels")),
     _declare(

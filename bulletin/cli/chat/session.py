@@ -89,7 +89,8 @@ class Session:
         self.guard = PlaintextGuard(client, show, self._ask_yes_or_no)
         self.login_prompt = LoginPrompt(self.board, self)
         folder = state_folder(client.options.environment)
-        # Unlike the token, the chat's stored files are named after the ports in use, which a board key changes.
+        # The chat's stored files are named after the ports in use, which change when a board key is added.
+        # The token's file is named after the addresses as the user gave them, so the login survives that.
         key = account_key(show.user, client.link.settings.brokers)
         self._state = LocalState(folder, key)
         self._token_file = TokenFile(folder, account_key(show.user, client.link.settings.addresses))

@@ -89,12 +89,13 @@ class Enrolments:
     """The content of a file or an export.
 
     :param id_heading: the heading of the user's column if that may hold internal ids, or else empty.
-    :param columns: by the name of each file of an export. A single file's name is empty.
-    :param encodings: by the name of each file.
-    :param titles: by the name of the space.
+    :param columns: how the columns were used, by file name. The name is empty unless the file is in an
+        export.
+    :param encodings: the encoding of each file, by the same names.
+    :param titles: the title of each space, by its name.
     :param is_delta: whether the export declares that it has only changes.
-    :param footers: the file and line of each row that only counts the others.
-    :param places: the file and line of a row that has this name of a user or a space.
+    :param footers: the file and line of each row that was skipped because it only counts the other rows.
+    :param places: for each name of a user or a space, the file and line of a row that has it.
     """
 
     rows: list[Enrolment] = attrs.Factory(list)

@@ -78,7 +78,8 @@ def _read(source: IO[bytes], path: Path) -> ListText | Archive:
 
 def _decode(data: bytes) -> ListText:
     encoding = detect_encoding(data, SPREADSHEETS)
-    # A row that was appended in a code page overrules the mark, which must not become part of a heading.
+    # A file with UTF-8's byte order mark is still read in a code page if somebody has appended a row in one.
+    # The mark would then become part of the first heading.
     data = data.removeprefix(BOM_UTF8)
     try:
         return ListText(normalize_text(data.decode(encoding)).rstrip("\0"), encoding)

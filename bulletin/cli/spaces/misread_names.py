@@ -50,7 +50,8 @@ def check_for_misread_names(enrolments: Enrolments, plans: Sequence[SpacePlan], 
 def _is_damaged(name: str, is_on_board: Callable[[str], bool]) -> bool:
     """Return whether another program has misread a name, before it saved the file."""
     for code_page in SPREADSHEETS:
-        with suppress(UnicodeError):  # The name is no UTF-8 that was read in this code page.
+        # The error means that the name is not UTF-8 which was misread in this code page.
+        with suppress(UnicodeError):
             if is_on_board(name.encode(code_page).decode()):
                 return True
     return "\N{REPLACEMENT CHARACTER}" in name
@@ -62,7 +63,7 @@ def _suspects(
     accounts: Accounts,
     is_doubtful: Callable[[str], bool],
 ) -> Iterator[tuple[str, str]]:
-    """Yield each unknown name that may be misread, with a member whom that would remove."""
+    """Yield each unknown name that may be misread, with a member whom the mistake would remove."""
     # If a space's name is misread in some rows, everybody in those rows seems to be missing.
     twins = {_plain_letters(name): name for name in filter(is_doubtful, new_spaces)}
     for plan in filter(lambda each: each.removed, plans):

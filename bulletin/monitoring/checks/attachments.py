@@ -59,5 +59,5 @@ def check_bucket(server: str, failure: Mapping[str, str] | None) -> Iterator[Fin
 
 
 def _posts(files: list[dict[str, Any]]) -> str:
-    """Name the files' posts. A profile photo has none, and gets its owner's and its own name."""
+    """Name the post of each file. A profile photo has no post, so give its owner and ``photo.jpg``."""
     return ", ".join(dict.fromkeys(f"{file['stream']} {file['seq'] or 'photo.jpg'}" for file in files))

@@ -84,7 +84,10 @@ def describe_doubtful_date(settings: BoardSettings, time: float) -> dict[str, fl
 
 
 def describe_waiting_periods(settings: BoardSettings, time: float) -> dict[str, dict[str, float]]:
-    """Return the ``days`` and the ``start`` of each period that is new, or pauses after a gap or a restore."""
+    """Return the ``days`` and the ``start`` of each period of ``expire`` that has yet to take effect.
+
+    A period waits while it is new, and also after a gap in the date or a restore.
+    """
     resumes_at = time + remaining_grace(settings, time)
     return {
         kind.value: {"days": period.days, "start": start}

@@ -14,9 +14,10 @@ SYSTEMD_DIRECTORIES: Final = (Path("/var/lib/bulletin/board"), Path("/etc/bullet
 
 
 def find_local_keys(reference: str) -> CurveKeys | None:
-    """Return the keys of the reference at a loopback endpoint, or None if it has none that this user can find.
+    """Return the keys that the reference at a loopback endpoint uses, or None if this user can't find any.
 
-    They may be those of roles started by hand, of the systemd units, or of a data directory in this directory.
+    The search covers the keys of roles that were started by hand, those of the systemd units, and each data
+    directory in the working directory.
     """
     for directory in (state_folder(os.environ), *SYSTEMD_DIRECTORIES, *Path().glob("*/")):
         for file in (directory / KEYS_FILE, directory / INTERNAL_KEYS_FILE):

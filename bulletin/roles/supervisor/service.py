@@ -459,7 +459,8 @@ class Supervisor(Service):
         if self._options.get("hold-upgrade"):
             upgrade = invocation.command(invocation.ADMIN, "upgrade", data=self._data)
             self.report(f"To see whether an upgrade is held, and its next step, run: {upgrade}\n")
-        if is_closed and addresses:  # Below the QR code, the setup link takes this command's rows.
+        # Print this command above the QR code. Below it, the screen's rows are needed for the setup link.
+        if is_closed and addresses:
             connect = banner.connect_command(self._options, addresses)
             self.report(f"Once the board is set up, connect a terminal with:\n  {connect}\n")
         phones_can_connect = bool(addresses or self._options.get("address"))

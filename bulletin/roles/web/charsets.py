@@ -22,7 +22,10 @@ def _declared_charset(content_type: str) -> str:
 
 
 def mend_post(parts: Sequence[bytes], content_type: str) -> Sequence[bytes]:
-    """Replace the cut letters of UTF-8 at the ends of a post's texts, unless a code page is declared."""
+    """Replace UTF-8 letters that were cut in two at the ends of a post's texts; see `mend_cut_letters`.
+
+    Nothing changes if the request declares another charset.
+    """
     return mend_cut_letters(*parts) if _declared_charset(content_type) in {"", "utf-8"} else parts
 
 

@@ -53,13 +53,18 @@ _PDF_POLICY: Final = "default-src 'none'; style-src 'unsafe-inline'; frame-ances
 """``sandbox`` can blank Safari's viewer. With ``nosniff``, HTML that claims to be a PDF still never runs."""
 
 _PHOTO_CACHING: Final = {"Cache-Control": "private, max-age=900", "Vary": "Cookie, Authorization"}
-"""Without this, a screen of profile photos more than doubles the cost of each visit over plain HTTP.
+"""Lets a browser cache profile photos, which would otherwise more than double a visit's cost over plain HTTP.
 
-A new photo has a new id, so no page shows a stale one. ``Vary`` withholds the copy after a logout.
+A new photo has a new id, so no page shows a stale one. ``Vary`` keeps the browser from using its copy after a
+logout.
 """
 
 _JPEG_SIGNATURE: Final = b"\xff\xd8\xff"
-"""Browsers go by a picture's first bytes, not by its type. Another format could flash wherever a photo stands."""
+"""The first bytes of a JPEG, which is the only format that is served as a profile photo.
+
+Browsers go by these bytes, not by the declared type. Another format could be animated, and would flash
+wherever the photo is shown.
+"""
 
 _RANGE: Final = re.compile(r"bytes=(\d*)-(\d*)", re.IGNORECASE)
 

@@ -58,8 +58,9 @@ class VisitorConnection(BoardConnection):
             for each in released:
                 each.callback(None)
             await turn
-            # A follower would only forward the write. But the leader never delays a marked one, so a small
-            # write that found no company here stays unmarked, and may join those of other clients there.
+            # Asking for the leader saves the hop through a follower. But the leader never holds such a write
+            # back for a group commit. So a small write that is sent alone doesn't ask for the leader, and can
+            # then share a commit with the writes of other clients.
             is_for_leader = not delay or released != [turn]
             return await super()._call(request, id_, token, is_for_leader=is_for_leader, **options)
         finally:

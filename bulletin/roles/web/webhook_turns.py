@@ -12,7 +12,10 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MIB
 
 BACKLOG_BYTES_MAX: Final = 64 * MIB
-"""The memory for the requests at one step. Once it is used up, each webhook still gets an equal share of it."""
+"""The memory that the requests in one `Turns` may hold, including those that wait.
+
+Once it is used up, only the webhooks that hold at least an equal share of it are refused.
+"""
 
 REQUEST_OVERHEAD_BYTES: Final = 32 * KIB
 """The memory that is charged for each request in addition to its body.
@@ -28,7 +31,7 @@ def _semaphore(places: int) -> RequestWindow:
 
 @attrs.define
 class _Backlog:
-    """One webhook's requests at a step."""
+    """The requests of one webhook that have their turn or wait for it."""
 
     places: RequestWindow
     held_bytes: int = 0

@@ -66,11 +66,14 @@ _DELIVERY_ITEMS_MAX: Final = 400_000
 """A forge may send more than others, since GitHub lists up to 2,048 commits of a push, with their files."""
 
 _MESSAGE_FIELDS: Final = frozenset({"text", "blocks", "attachments", "content", "body", "title"})
-"""A body with one of these is in a chat's format, which Gitea sends with the same headers as its own."""
+"""A body with one of these fields is a chat message, such as Slack's, and not a forge's event.
+
+The headers don't tell, because Gitea sends the same ones with both formats.
+"""
 
 LARGE_READS_EACH: Final = 2
 LARGE_READS_TOTAL: Final = 16
-"""How many bodies that exceed a connection's buffer are read at once. The others stay with their senders."""
+"""How many bodies that exceed a connection's buffer are read at once. The other senders have to wait."""
 
 CONVERSIONS_EACH: Final = 1
 CONVERSIONS_TOTAL: Final = 4
@@ -119,13 +122,19 @@ class Webhooks:
         self._conversions: Final = Turns(CONVERSIONS_EACH, CONVERSIONS_TOTAL)
         self._forge_posts: Final = Turns(FORGE_POSTS_EACH)
         self._same_event: Final = Turns(1)
-        """Deliveries of one event have one request id, which the connection refuses while it is in use."""
+        """Makes repeated deliveries of one event wait for each other.
+
+        They have the same request id, and the connection refuses an id while it is in use.
+        """
         self._checks: Final[dict[CheckWebhook, list[Deferred[object]]]] = {}
         """The checks in progress, each with the requests that wait for it."""
         self._known_keys: Final[set[str]] = set()
         """The ids of the keys that have passed a check."""
         self._posted_ids: Final = OrderedDict[str, None]()
-        """The ids of the latest posts. The board answers a repeated request just like the first one."""
+        """The request ids of the latest posts, by which a repeated delivery is recognized.
+
+        The board's reply doesn't tell, because it answers a repeated request just like the first one.
+        """
 
     async def handle(self, request: StreamingRequest) -> HttpResponse:
         """Convert a webhook request to one or more posts and publish them."""
@@ -157,7 +166,7 @@ class Webhooks:
         post = PublishByWebhook(name, channel, text, from_forge=bool(sender.event))
         if not post.from_forge:
             await self._post(post, key, token)
-            return _text_response(200, "ok")  # These senders take any other word for a failure.
+            return _text_response(200, "ok")  # To a tool made for Slack, any other word is a failure.
         # A forge doesn't retry, so its events wait for their turn, even if it has hung up.
         async with self._forge_posts.take(token, len(text)), self._same_event.take(f"{token} {key}", 0):
             return _text_response(200, "ok" if await self._post(post, key, token) else "ignored")
@@ -173,18 +182,19 @@ class Webhooks:
             except Refused as error:
                 if error.refusal.code is not Code.ID_REUSED or not post.from_forge:
                     raise
-                return False  # The first message with this key had other words.
+                return False  # This event was already posted, with a different text.
             is_new |= id_ is None or self._remember(id_)
         return is_new
 
     async def _read(self, body: Body, sender: _Sender, channel: str, token: str) -> _Message:
-        """Read a body and convert it."""
+        """Read a body, and convert it to the text of a post."""
         limit = DELIVERY_BYTES_MAX if sender.event else REQUEST_BYTES_MAX
         if (body.length or 0) > limit:
             raise Refusal(Code.TOO_LARGE)
         if not sender.event and body.length is not None and body.length <= _INLINE_BYTES_MAX:
             return _convert(sender, await body.read_all(limit))
-        # Without this, a wrong URL could take turns, and would look as if it worked for an ignored event.
+        # Check the key before the costly steps. Otherwise a request with a wrong URL could use up their
+        # turns. It would also seem to succeed if its event is one that is ignored.
         await self._check_key(CheckWebhook(ReadLevel.LINEARIZABLE, channel, token))
         if await body.fits_into_buffer():
             return await self._convert_in_thread(sender, await body.read_all(limit), token)
@@ -211,7 +221,8 @@ class Webhooks:
         try:
             await answer
         except (Refused, NoAnswer) as error:
-            # Anybody can crowd out the checks with wrong keys. The board checks a post's key anyway.
+            # Anybody can overload the checks by sending wrong keys. So a key that has passed before may go on
+            # after a temporary failure. That is safe, because the board checks the key again with the post.
             is_temporary = isinstance(error, NoAnswer) or error.refusal.retry_after is not None
             if not is_temporary or token_id(check.key) not in self._known_keys:
                 raise

@@ -1,4 +1,7 @@
-"""Warns of a period that is about to delete posts. No alert covers that, because the operator may want it."""
+"""Warns when a period that was set with ``expire`` is about to start deleting posts.
+
+No alert covers that, because the operator may well want it.
+"""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, Final

@@ -75,7 +75,7 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
 
 
 def _suggest_audience(admin: Admin, plan: Plan, target: Target) -> None:
-    """Name the option that a repeated import may lack."""
+    """Suggest ``--public`` or ``--private``, in case an earlier run had that option and this one lacks it."""
     if plan.is_private:
         admin.show.notice(
             N_("If the earlier import was a public one from WhatsApp, repeat it with --public.")

@@ -51,7 +51,8 @@ class Person:
     :param name: the name that the person has there.
     :param is_inactive: whether this is a bot or a deactivated account, for which nobody will log in.
     :param is_unnamed: whether ``name`` is only a word such as "You".
-    :param seed: what a neutral name for the person is made from, if not from ``key``. It has no phone number.
+    :param seed: the text from which a neutral name for the person is derived, if that is not ``key``. It
+        never contains a phone number.
     :param is_guest: whether the person could read only the channels of which they were a member.
     :param has_id: whether ``key`` is an id that the service has given, and so neither a name nor a phone number.
     :param title: what the person does, such as "Designer".
@@ -118,7 +119,8 @@ class Channel:
 class Part:
     """A part of an export. A reader yields the next one only after all messages of this one were read.
 
-    Look-alike names are numbered in the order of their appearance. So a later part changes no name in an earlier one.
+    Names that look alike are numbered in the order in which they appear. So adding a later part changes no
+    name in an earlier one.
 
     :param colleagues: the people who belong to the workspace, even if they never wrote.
     """

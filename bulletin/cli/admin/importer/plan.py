@@ -132,18 +132,19 @@ class Plan:
         self._by_key: Final[dict[str, tuple[Person, Author]]] = {}
         """The people who get an account, by their keys in the export."""
         self._export_digests: Final[dict[bool, blake2b]] = {}
-        """One for the channels that the export lists as private, and one for the others."""
+        """A digest of the export's private channels under the key True, and one of the others under False."""
 
     @property
     def export(self) -> str:
-        """A digest of the channels that are not skipped, whatever the names and the time zone.
+        """A digest that identifies the export. It covers the channels that are not skipped.
 
-        Private channels count only if no public one has a message. So an export that adds them has the same digest.
+        It doesn't depend on the chosen names or the time zone. Private channels count only if no public one
+        has a message, so a later export that adds the private channels has the same digest.
         """
         return self._export_digests.get(False, self._export_digests.get(True, _new_digest())).hexdigest()
 
     def mark(self, author: Author) -> str:
-        """Return the mark of an author's new account, by which a later run knows whose it is."""
+        """Return the text that is stored with an author's new account, so that a later run recognizes it."""
         person = author.people[0]
         id_ = blake2b(person.key.encode(errors="replace"), digest_size=8).hexdigest()
         mark = f"{self.export}-{id_}" if person.has_id else self.export
@@ -198,7 +199,9 @@ class Plan:
             for person in colleagues
             if not (person.key in self._by_key or person.is_inactive or self.namer.is_skipped(person))
         ]
-        if len(self.authors) + len(silent) > AUTHORS_MAX:  # A large community has mostly onlookers.
+        # A large community has mostly onlookers. Keep only those who need an account to read a private
+        # channel.
+        if len(self.authors) + len(silent) > AUTHORS_MAX:
             readers = {key for channel in self.channels if channel.is_private for key in channel.members}
             silent = [person for person in silent if person.key in readers]
         for person in silent:

@@ -101,7 +101,10 @@ def show_preview(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -> 
 
 
 def _show_repetition(admin: Admin, plan: Plan, target: Target) -> None:
-    """Name what a later run adds. It may be a channel that a forgotten line of the file of names had skipped."""
+    """In a repeated import, name the channels that stay deleted, and those that this run adds.
+
+    The operator may have skipped a channel on purpose before, and forgotten that line of the file of names.
+    """
     if target.deleted:
         template = N_(
             "These channels were deleted, so they stay out: {names}. To import one again, with all its members "
@@ -121,7 +124,7 @@ def _lost_pins(plan: Plan, target: Target) -> int:
 
 
 def _unsupported(plan: Plan, target: Target) -> Omissions:
-    """Count what the plan has, but this board doesn't take."""
+    """Count the pins and job titles that the plan has, but that won't be written to this board."""
     created = {author.name for author in target.new_authors(plan)} | target.own if target.has_profiles else ()
     titles = sum(bool(author.title) for name, author in plan.authors.items() if name not in created)
     return Counter({Omission.PINS: _lost_pins(plan, target), Omission.TITLES: titles})
@@ -173,7 +176,7 @@ def _show_channels(admin: Admin, plan: Plan, target: Target, rosters: Rosters) -
         days = ("-" if time is None else format_time(time)[:10] for time in (first, last))
         if roster:
             access = escape_controls(roster.owner) or "-", admin.show.translate(_READERS[readers])
-        else:  # The export's owner and readers may be outdated.
+        else:  # An earlier run has given the roles, and they may have changed on the board since.
             access = (admin.show.translate(N_("unchanged")),) * 2
         rows.append((channel.name, *map(str, counts.values()), *days, *access))
     headings = N_("channel"), N_("posts"), N_("replies"), N_("reactions"), N_("files")

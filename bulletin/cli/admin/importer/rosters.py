@@ -46,7 +46,8 @@ class Rosters:
         for person, author in listed:
             if author.name in self._inactive or not target.can_be_member(author.name):
                 continue
-            # A role opens a public channel to a guest of the board, so only the export's guests get one.
+            # A role would let a guest read a public channel. So somebody who is a guest on the board gets one
+            # there only if they were a guest in the export too.
             is_guest = person.is_guest or target.is_guest(author)
             joins = not (is_guest or channel.is_for_everybody)
             if person.key == channel.creator and not (is_guest or person.is_inactive):

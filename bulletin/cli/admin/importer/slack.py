@@ -185,7 +185,10 @@ class _Listing(NamedTuple):
 
 
 def _listing(entry: Node, audience: _Audience) -> _Listing:
-    """Read an entry of a list. Its flags can narrow that list's audience."""
+    """Read a conversation's entry in a list such as ``channels.json``.
+
+    :param audience: the usual one in that list. The entry's flags can narrow it.
+    """
     id_, name = _name(entry, "id"), _name(entry, "name")
     topic, purpose = (_text(_node(entry.get(field)), "value") for field in ("topic", "purpose"))
     # Slack names a group message "mpdm-ana--bia--caio-1", and a tool may omit its flag.
@@ -195,7 +198,8 @@ def _listing(entry: Node, audience: _Audience) -> _Listing:
         audience = max(audience, _Audience.PRIVATE)
     is_archived, is_general = (entry.get(flag) is True for flag in ("is_archived", "is_general"))
     members = frozenset(intern(each) for each in _list(entry.get("members")) if isinstance(each, str))
-    # A pinned file has an id that is no time. Numbers below 0 match no message, so it counts as left out.
+    # A pinned message's id is its time, but a pinned file's is not. A file gets a negative number instead,
+    # which matches no message, so that pin is counted as left out.
     pins = frozenset(
         _microseconds(_node(pin).get("id")) or -place for place, pin in enumerate(_list(entry.get("pins")), 1)
     )
@@ -286,7 +290,8 @@ class SlackExport:
         }
         self._omissions[Omission.UNLISTED_MEMBERS] = len(members.difference(everybody, authors))
         colleagues = self._listed or authors
-        if _USERS not in self._indexes and self._listed:  # An organization has other workspaces too.
+        # An organization's list of users also has the people of its other workspaces.
+        if _USERS not in self._indexes and self._listed:
             colleagues = {id_: person for id_, person in colleagues.items() if id_ in members}
         yield Part(list(map(self._channel, private)), list(colleagues.values()))
 
@@ -317,7 +322,9 @@ class SlackExport:
                 listing = _listing(entry, audience)
                 other = by_folder.get(listing.folder, listing)
                 narrowest = max(listing, other, key=attrgetter("audience"))
-                if other.id != listing.id:  # Two conversations have their messages in one folder.
+                # Two conversations have their messages in one folder, so only the members of both may read
+                # it.
+                if other.id != listing.id:
                     narrowest = narrowest._replace(members=listing.members & other.members)
                 by_folder[listing.folder] = narrowest
         direct = {folder for folder, each in by_folder.items() if each.audience is _Audience.DIRECT}
@@ -436,7 +443,7 @@ class SlackExport:
         return self._people.get(id_) or self._outsider(id_, "", {})
 
     def _outsider(self, id_: str, name: str, profile: Node) -> Person:
-        """Return somebody whom the list of users lacks. A person has written from another workspace."""
+        """Return an author whom the list of users lacks: a bot, or a person from another workspace."""
         is_bot = bool(name) and not profile
         user = {"name": name, "is_bot": is_bot, "is_stranger": bool(self._listed) and not is_bot}
         return _person(id_, user, profile)

@@ -69,7 +69,7 @@ class Target:
         return any(self.posts_done(channel) is not None for channel in plan.channels)
 
     def needs_roster(self, channel: PlannedChannel) -> bool:
-        """Return whether an earlier run may not have given all roles. They come before the first post."""
+        """Return whether a channel may still lack roles. An import gives them all before the first post."""
         return not (self.posts_done(channel) or self.is_finished(channel))
 
     def new_authors(self, plan: Plan) -> list[Author]:
@@ -206,7 +206,11 @@ def _deleted_channels(plan: Plan, progress: ImportProgress) -> frozenset[str]:
 
 
 def _reformatted_channels(plan: Plan, target: Target, progress: ImportProgress) -> frozenset[str]:
-    """Return the imported channels whose digest differs, though they have all posts, authors and their privacy."""
+    """Return the channels that an earlier version has imported in full, but with other formatting.
+
+    Their digest differs from the plan's. But they have all their posts, all their authors have accounts, and
+    none that should be private is public.
+    """
     accounts, private = {*target.people, *progress.erased}, set(progress.private)
     return frozenset(
         channel.name
@@ -219,10 +223,11 @@ def _reformatted_channels(plan: Plan, target: Target, progress: ImportProgress) 
 
 
 def _unproven_readers(plan: Plan, target: Target) -> set[str]:
-    """Return the people of the new private channels, except those whose accounts a begun channel confirms.
+    """Return the readers of the new private channels whose existing accounts may be somebody else's.
 
-    A channel's digest covers the name of each post's author. Without that, an earlier file of names may have given
-    the name to somebody else.
+    An earlier run, with another file of names, may have given a name to another person. An account is proven
+    to be right if it took part in an imported channel whose digest matches the plan, because that digest
+    covers the name of each post's author.
     """
     proven: set[str] = set()
     readers: set[str] = set()

@@ -61,7 +61,7 @@ DEPARTURE: Final = re.compile(
 """Matches a notice that people have left, were removed, or gave up a number. Its last group has their names."""
 
 _UNQUOTED: Final = '[^"“„«]'
-"""Stops before a group's new name, which its members can choose."""
+"""Matches anything but a quotation mark. A group's new name is quoted, and could imitate a notice."""
 
 ARRIVAL: Final = re.compile(
     rf"({_UNQUOTED}+?)\s(?:joined|was\sadded|entrou|foi\sadicionad[oa]|se\sunió)\b.*"
@@ -71,7 +71,7 @@ ARRIVAL: Final = re.compile(
 """Like `DEPARTURE`, for people who have joined or were added."""
 
 EXPORTER_PRONOUNS: Final = frozenset({"you", "você", "tú", "tu", "te", "o", "saliste", "saiu"})
-"""What stands for the person who exported the chat in those notices, in lowercase."""
+"""The words by which these notices refer to the person who exported the chat, in lowercase."""
 
 FORWARDED: Final = re.compile(
     r"\[(?:Forwarded|Encaminhad[ao]|Reenviado)(?:\smany\stimes|\scom\sfrequência|\smuchas\sveces)?\]"

@@ -68,7 +68,8 @@ class Writer:
             for author in target.new_authors(plan)
         )
         named = {name for name, person in target.people.items() if person.display_name}
-        # An earlier run has set its display names before any channel. Somebody may have removed one since.
+        # If an earlier run has created a channel, it had set all its display names. Don't set those again,
+        # because somebody may have removed theirs since.
         unnamed = target.new_authors(plan) if target.is_repetition(plan) else target.unclaimed_authors(plan)
         # Display names come last, because one that looks like a later user's name would block that user.
         await self.require(
@@ -79,7 +80,8 @@ class Writer:
             ),
             tolerated=Code.NAME_IN_USE,
         )
-        # Those in a begun channel were removed by an earlier run, and may have been restored since.
+        # Inactive people are removed from the board. An earlier run has done that for the participants of the
+        # channels that it began, and an administrator may have let them back in since.
         begun = (each.participants for each in plan.channels if target.posts_done(each) is not None)
         inactive = target.inactive_names(plan).difference(*begun)
         await self.require(SetSetting(OPERATOR, BANNED, which=name, value=True) for name in sorted(inactive))
@@ -112,8 +114,8 @@ class Writer:
     async def _create_channel(self, channel: PlannedChannel, roster: Roster) -> None:
         """Create a channel and give it its roles, unless an earlier run has.
 
-        The command that creates it has the first roles. So no interruption can lose them, and no later run
-        readmits somebody who was removed meanwhile.
+        The command that creates the channel also carries as many roles as fit into one request. So no
+        interruption can lose those, and no later run readmits one of these people who was removed meanwhile.
         """
         name, target = channel.name, self._target
         owner, first = (
@@ -127,7 +129,7 @@ class Writer:
             await self.require([create])
         if channel.is_for_everybody and target.settings.get(JOINING) and not channel.is_private:
             await self.require([SetSetting(OPERATOR, FOR_EVERYBODY, name, value=True)])
-        # The board's first channel already has an owner, who may be one of these.
+        # The board's first channel already has an owner. ``only_higher`` keeps the import from demoting them.
         await self.require(
             SetSetting(
                 OPERATOR, ROLE, name, user, OWNER if user == roster.owner else MEMBER, only_higher=True

@@ -9,7 +9,10 @@ from bulletin.roles.web.forges.activity import MERGE_QUEUE_PREFIXES, Action, Act
 from bulletin.roles.web.forges.fields import Fields
 
 _DRAFT_PREFIXES: Final = ("WIP:", "[WIP]")
-"""The default prefixes that make a pull request a draft. Only its new title shows that it has become ready."""
+"""The default prefixes of a title that make a pull request a draft.
+
+No event says that a draft has become ready. The only sign is an edit that removes the prefix from the title.
+"""
 
 _NEW_BRANCH_COMMITS_MAX: Final = 10
 """Gitea stops counting a new branch's commits at this number."""
@@ -27,7 +30,8 @@ def activity(event: str, delivery: Fields) -> Activity | None:
             is_noise = branch.startswith(MERGE_QUEUE_PREFIXES)
             return None if is_noise else Activity(Action.DELETED, Thing.BRANCH, url, title=branch)
         case "pull_request", "opened" | "reopened" as action:
-            # With a prefix of the server's own, we wouldn't notice when it becomes ready.
+            # A server can configure other prefixes. We wouldn't notice when such a draft becomes ready, so it
+            # is announced at once.
             is_draft = delivery["pull_request.draft"] and _has_draft_prefix(delivery, "pull_request.title")
             return None if is_draft else github.about_topic(github.CHANGES[action], delivery)
         case "pull_request", "edited" if _has_become_ready(delivery):
@@ -60,6 +64,7 @@ def _failure(delivery: Fields) -> Activity | None:
     run = delivery["run"]
     if run.text("status") != "failure":  # Forgejo's older event also reports cancelled and skipped runs.
         return None
-    # Both events may report one attempt. Attempts have no number, but each ends at its own time.
+    # ``action_run_failure`` and ``workflow_run_failure`` may both report the same attempt, which needs only
+    # one post. Attempts have no number, so the time at which each one ended tells them apart.
     key = f"run {run.text('html_url')} {run.text('stopped')}"
     return attrs.evolve(github.failure(delivery, "run", run.text("workflow_id")), key=key)

@@ -29,7 +29,8 @@ _FAILURES: Final = ("failure", "timed_out", "startup_failure")
 
 def origin(delivery: Fields) -> Origin:
     repository = delivery["repository"] or delivery["run.repository"]
-    # Any other server may require a login, and still call its repositories public. No delivery says so.
+    # A server other than github.com may require a login, and still call its repositories public. No delivery
+    # says whether it does.
     is_on_github_com = repository.text("html_url").startswith("https://github.com/")
     return Origin(
         repository.text("full_name") or delivery.text("organization.login"),

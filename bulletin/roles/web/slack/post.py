@@ -2,7 +2,7 @@
 
 The board's markup has no escapes, and its marks take effect only beside certain characters. So each line is
 written, read back, and simplified until it says what was meant. The words matter most: bold and italics are
-dropped, a stroke gets blanks around it, a link becomes ``label (URL)``, and a literal sign gets invisible
+dropped, struck text gets blanks around it, a link becomes ``label (URL)``, and a literal sign gets invisible
 neighbours.
 """
 
@@ -109,7 +109,8 @@ class _Checker:
     def resolve(self, line: str) -> str:
         if not _NEEDS_CHECK.search(line):
             return line
-        if STRUCK in line:  # A formula would swallow the marks between two prices.
+        # Text between two prices would be read as a formula, in which the marks for struck text do nothing.
+        if STRUCK in line:
             line = literal(line, "$\\")
         guarded = self._with_styles(self._with_labels(_guarded(line)))
         if self._effort <= 0 or (unguarded := line.translate(_UNGUARDED)) == line:
@@ -157,9 +158,9 @@ class _Checker:
         return written
 
     def _with_styles(self, line: str) -> str:
-        """Keep the styles whose marks the board takes for marks, which it does if they don't show.
+        """Keep each style whose marks the board understands, and drop those whose marks would show as text.
 
-        A stroke is always kept, because a text means something else without it.
+        Struck text always keeps its style, because the text means something else without it.
         """
         plain = _STYLE.sub("", line)
         if plain == line or (self._effort <= 0 and STRUCK not in line):
@@ -191,10 +192,10 @@ class _Checker:
 
 
 def _stroke_marks(pieces: list[str], run: _Run) -> _Marks:
-    """Return the plainest marks that the board takes for those of a stroke.
+    """Return the plainest opening and closing marks that make the board strike through a run of text.
 
-    A blank separates a mark from its neighbour. A mark must also touch a letter, and the invisible U+034F
-    counts as one.
+    Where ``~~`` alone doesn't work, a blank separates it from the neighbouring text. A mark must also touch a
+    letter, and the invisible U+034F counts as one.
     """
     before = pieces[run.start - 1][-1] if run.start else ""
     after = pieces[run.end][0] if run.end < len(pieces) else ""
