@@ -425,7 +425,8 @@ export class Chat {
 
   /** Returns the place to which a button "Next unread" leads, with its label, or null. */
   #offeredUnread() {
-    // Only a team's button leads to conversations. Elsewhere, a private one must not hide the waiting threads.
+    // Only on a team's board does the button lead to whole conversations. Elsewhere it leads only to threads,
+    // so private conversations are skipped, or an unread one would hide the threads that wait.
     const { name, root } = this.#findUnread(1, (each) => !isTeam() && isPrivate(this.board, each));
     if (!root && (!isTeam() || name === HOME)) return null;
     return { name, root, label: sayOfCatchUp(root ? 'nextThread' : 'nextUnread', { name: this.board.shown(name) }) };

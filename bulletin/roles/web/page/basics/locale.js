@@ -37,7 +37,10 @@ export const collator = new Intl.Collator(wanted, { numeric: true });
 /** The present name of the device's time zone, such as "America/Sao_Paulo". */
 export const deviceZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** @param {string} timeZone Returns the browser's name for it, or undefined if the browser is older than it. */
+/**
+ * Returns the browser's name for a time zone, or undefined if the zone is newer than the browser.
+ * @param {string} timeZone
+ */
 export function knownZone(timeZone) {
   try {
     return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;

@@ -14,13 +14,14 @@ const DAY_MS = 86_400_000;
 
 /** @type {(time: number, timeZone: string) => number} Returns by how many ms the zone is ahead of UTC. */
 function offsetAt(time, timeZone) {
-  if (timeZone === deviceZone()) return -60_000 * new Date(time).getTimezoneOffset(); // it may have no valid name
+  // The device's zone may have no name that `toLocaleString` accepts.
+  if (timeZone === deviceZone()) return -60_000 * new Date(time).getTimezoneOffset();
   const text = new Date(time).toLocaleString('en', { timeZone, timeZoneName: 'longOffset' });
   const [, sign, hours = 0, minutes = 0] = /GMT(\D)(\d+):(\d+)/.exec(text) ?? []; // UTC may be only "GMT"
   return (sign === '+' ? 60_000 : -60_000) * (60 * Number(hours) + Number(minutes));
 }
 
-// A wall time is calculated with as if it were in UTC, where all days are equally long.
+// Arithmetic on a wall clock's time treats it as UTC, where all days are equally long.
 const parseWall = (/** @type {string} */ value) => Date.parse(`${value}Z`);
 const formatWall = (/** @type {number} */ wall) => new Date(wall).toISOString().slice(0, 16);
 
@@ -50,13 +51,17 @@ export function fromField(value, zone = deviceZone(), now = new Date()) {
   return toField(time, zone) === value.slice(0, 16) ? time : 'skippedTime';
 }
 
-/** @param {string} value Returns its day, from 1 for Monday to 7 for Sunday, or NaN. */
+/**
+ * Returns the day of the week of a field's value, from 1 for Monday to 7 for Sunday, or NaN.
+ * @param {string} value
+ */
 export const weekdayOf = (value) => ((new Date(parseWall(value)).getUTCDay() + 6) % 7) + 1;
 
 /**
- * Returns the value if it is ahead and on a day of the series, or else its time of day on the next day that is.
+ * Returns a series' next time, as a field's value. That is `value` itself if it is in the future and on one
+ * of the series' days. Otherwise it is the same time of day on the next such day.
  * @param {string} value
- * @param {Series} series It must have a day.
+ * @param {Series} series It must have at least one weekday, or the search never ends.
  */
 export function nextWeekly(value, { weekdays, zone }, now = new Date()) {
   const today = toField(now, zone).slice(0, 10) + value.slice(10);

@@ -15,7 +15,8 @@ export const destinationOf = ({ channel, dst }) => (channel ? `#${channel}` : `@
 export const savedKey = (post) => post.seq + destinationOf(post);
 
 /**
- * All erased recipients have one name, so only the item's number tells their messages apart.
+ * Returns the key of a saved item, which is normally its post's `savedKey`. All erased recipients share one
+ * name, so only the item's number tells the messages to them apart.
  * @type {(store: Store, item: Replies.SavedItem) => string}
  */
 export const itemKey = (store, item) => (store.isErased(destinationOf(item)) ? `${item.number}` : savedKey(item));
@@ -31,7 +32,10 @@ export function savedAfter({ saved }, changes) {
   return result;
 }
 
-/** @param {Store} store Makes one attempt. */
+/**
+ * Reads the user's saved items and scheduled posts into the store. It doesn't retry after a failure.
+ * @param {Store} store
+ */
 export async function readLater(store) {
   const { saved, scheduled } = await read('later', { language });
   Object.assign(store, { saved: new Set(saved.map((item) => itemKey(store, item))), savedItems: saved, scheduled });

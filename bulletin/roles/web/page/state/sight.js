@@ -1,6 +1,6 @@
 // @ts-check
-// Loads everything again when the user's sight changes. No event lists what a guest gains or loses, or
-// which channels the user is in once the board lets people join them, or the profiles that a switch hides.
+// Loads everything again when there is a change in what the user may see. No event lists what a guest gains
+// or loses, which channels the user is in once joining is switched on, or which profiles a setting hides.
 
 import { hasProfiles } from '../model/names/profiles.js';
 
@@ -14,7 +14,8 @@ export function reloadWhenSightChanges(store, reload) {
   const sizes = new Map();
   store.onChange((change) => {
     const { event } = change;
-    // Whoever leaves a guest's sight must take their profile along, since no event tells of its later changes.
+    // If somebody leaves a guest's channel, the guest may no longer see that person, and gets no events about
+    // their profile. So reload, or the cached profile would stay and go stale.
     if (event === 'channel' && change.settings && store.settings.visitante && hasProfiles(store)) {
       const size = change.settings.total_membros ?? Object.keys(change.settings.papel ?? {}).length;
       if (size < (sizes.get(change.channel) ?? Infinity)) reload();

@@ -13,17 +13,26 @@ const say = sentenceTable({
 /** @param {string} zone */
 export const nameZone = (zone) => zone.replaceAll('_', ' ');
 
-/** @param {string} zone Some have two names, such as Asia/Kolkata and Asia/Calcutta. */
+/**
+ * Whether the device is in a zone. Some zones have two names, such as Asia/Kolkata and Asia/Calcutta.
+ * @param {string} zone
+ */
 export const isDeviceZone = (zone) => [zone, knownZone(zone)].includes(deviceZone());
 
-/** @param {string} zone Returns a field with all zones. This one is selected, and the device's comes next. */
+/**
+ * Returns a field that offers all time zones. `zone` is first and selected, and the device's zone comes next.
+ * @param {string} zone
+ */
 export function anyZoneField(zone) {
   const zones = [...new Set([zone, deviceZone(), ...Intl.supportedValuesOf('timeZone')])];
   const select = element('select', {}, ...zones.map((value) => element('option', { value }, nameZone(value))));
   return { node: element('label', {}, say('zone'), select), chosen: () => select.value };
 }
 
-/** @param {string} zone Returns a choice between it and the device's zone. The node is empty if they are the same. */
+/**
+ * Returns a choice between `zone` and the device's zone. The node is empty if they are the same.
+ * @param {string} zone
+ */
 export function otherZoneField(zone) {
   const own = deviceZone();
   if (isDeviceZone(zone)) return { node: '', chosen: () => zone };

@@ -26,10 +26,17 @@ const destinationsIn = (board, places) => board.scheduled.flatMap(({ channel, st
 const warning = ({ length: number }) =>
   (number ? [element('p', { id: 'unsent-posts', className: 'caution' }, say('unsent', { number }))] : []);
 
-/** @type {(board: Store, places: string[]) => HTMLElement[]} For archiving or deleting channels or spaces. */
+/**
+ * Returns the warning, if one is needed, before channels or spaces are archived or deleted.
+ * @type {(board: Store, places: string[]) => HTMLElement[]}
+ */
 export const unsentAfterClosing = (board, places) => warning(destinationsIn(board, places));
 
-/** @type {(board: Store, place: string) => HTMLElement[]} An ordinary public channel takes anybody's posts. */
+/**
+ * Returns the warning, if one is needed, before the user leaves a channel or a space. An ordinary public
+ * channel needs none, because anybody but a guest can post there without a role.
+ * @type {(board: Store, place: string) => HTMLElement[]}
+ */
 export const unsentAfterLeaving = (board, place) => warning(destinationsIn(board, [place]).filter((channel) =>
   board.settings.visitante || [board.secret, board.spaces, board.groups, board.announcements]
     .some((kind) => kind.has(channel))));

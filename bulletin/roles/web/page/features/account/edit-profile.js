@@ -43,9 +43,9 @@ function textField(label, value = '', placeholder = '') {
 }
 
 /**
- * An empty name restores the user name.
+ * Saves a display name. An empty one removes it, so that the user name is shown again.
  * @param {string} user Who makes the request.
- * @param {string} whose The same user, or anybody if that is an administrator.
+ * @param {string} whose Whose display name it is. Only an administrator may change somebody else's.
  * @param {string} typed
  */
 async function saveDisplayName(user, whose, typed) {
@@ -87,7 +87,9 @@ async function saveProfile(board, before, after) {
   await findPeople(board, { names: [user] }).catch(ignoreFailure); // The feed brings the change too, but later.
 }
 
-/** @param {string} stored It stays selected on a device in another zone. */
+/**
+ * @param {string} stored The profile's time zone, or ''. It stays selected even on a device in another zone.
+ */
 function localTimeFields(stored) {
   const { chosen, node: label } = anyZoneField(stored || deviceZone());
   label.hidden = !stored;
@@ -130,17 +132,24 @@ export function editProfile(board, refresh) {
   name.focus();
 }
 
-/** @param {number} days Returns the value of a date field, this many days from today. */
+/**
+ * Returns the date that is this many days from today, as the value of a date field.
+ * @param {number} days
+ */
 const dayFromToday = (days) => toField(new Date(new Date().setDate(new Date().getDate() + days))).slice(0, 10);
 
-/** @param {string} day A date field's value. Returns the following midnight, in seconds since the epoch. */
+/**
+ * Returns the midnight at which a day ends, in seconds since the epoch.
+ * @param {string} day A date field's value.
+ */
 const endOf = (day) => Number(new Date(`${day}T24:00`)) / 1000;
 
 /** @param {Store} board */
 export function editAbsence(board) {
   const before = isAway(board.user) ? shownProfile(board.user) : {};
   const oldDay = before.away_until ? lastDate(before.away_until) || dayFromToday(0) : '';
-  // The last day lasts until its midnight, and daylight saving time may add an hour.
+  // `max` stays two days below the board's limit, because the absence lasts until the end of its last day,
+  // and daylight saving time may add an hour.
   const day = element('input', {
     type: 'date', id: 'last-day', required: true, value: oldDay,
     min: dayFromToday(0), max: dayFromToday(AWAY_DAYS_MAX - 2),

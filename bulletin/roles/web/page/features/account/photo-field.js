@@ -23,7 +23,7 @@ const say = sentenceTable({
 
 /**
  * Returns the square in a picture's centre. Drawing it anew drops all metadata, such as where it was taken.
- * @param {ImageBitmap} bitmap It is closed.
+ * @param {ImageBitmap} bitmap The picture, which this function closes to free its memory.
  */
 function crop(bitmap) {
   const [context, side] = [whiteCanvas(SIDE, SIDE), Math.min(bitmap.width, bitmap.height)];

@@ -37,7 +37,10 @@ export function guestRows(admin, current, channelsOf) {
   /** @type {(setting: SettingName, value: number | true | null) => Promise<unknown>} */
   const set = (setting, value) => admin.set(setting, value, current().name).then(() => admin.reload());
 
-  /** The board lists them only if the person may have joined channels, since those memberships end. */
+  /**
+   * Says which channels a member keeps as a guest, and that they lose the ones that they have joined
+   * themselves. The board lists the kept channels only if joining was ever switched on.
+   */
   const keptChannels = () => {
     const channels = channelsOf()?.map((name) => board.shown(`#${name}`)).join(', ');
     if (channels) return `${say('losesJoined')} ${say('keepsChannels', { channels })}`;

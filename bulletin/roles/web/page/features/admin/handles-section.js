@@ -43,7 +43,7 @@ export function handlesSection(admin) {
     try {
       await write('set_handle', { user, name });
     } catch (error) {
-      problem.textContent = reason(error); // the dialog's own line is far above this section
+      problem.textContent = reason(error); // the dialog's own error line is too far above to be seen
       return;
     }
     field.value = '';

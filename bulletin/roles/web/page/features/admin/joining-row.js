@@ -33,7 +33,8 @@ const say = sentenceTable({
 
 /**
  * Returns a checkbox for each public channel, with the ticked ones first.
- * Before the first switch, the oldest channel and those for announcements are proposed.
+ * A ticked channel is for everybody. Until joining is first set up, the oldest channel and those for
+ * announcements start as ticked.
  * @param {import('../../state/store.js').Store} board
  * @param {Replies.PublicChannel[]} channels
  */
@@ -58,9 +59,12 @@ function channelTicks(board, channels) {
 }
 
 /**
- * People get their roles before a channel becomes joinable, because joining would mark its posts as read.
- * The new marks come first, because they tell the board that the roles which follow have no owner's approval.
- * After an interruption, everything can be repeated.
+ * Marks the channels that are for everybody, enrols the recent authors of the others, and switches joining
+ * on. After an interruption, every step can be repeated.
+ *
+ * The order matters. The new marks come first, because they tell the board that roles in public channels may
+ * from now on lack an owner's approval. People get their roles before a channel becomes joinable, because a
+ * later role would count as joining, which marks the channel's posts as read.
  * @param {Admin} admin
  * @param {Set<string>} forEverybody
  * @param {HTMLElement} progress

@@ -47,7 +47,10 @@ export function profilesRow(admin) {
   };
 }
 
-/** @param {Partial<Replies.Profile>} profile Returns the name and the text of each field that has a value. */
+/**
+ * Returns the name and the text of each field that has a value.
+ * @param {Partial<Replies.Profile>} profile
+ */
 function detailsOf({ about, time_zone: zone, away_until: end, away_note: note, photo }) {
   return /** @type {const} */ ([
     ['photo', photo],

@@ -12,7 +12,10 @@ import { deletionOffer } from './recent-posts.js';
 import { invitationOffer } from './replaced-invitations.js';
 import { say } from './sentences.js';
 
-/** @param {Replies.RemovalPreview} preview Names the bots that stop, and what loses its last owner. */
+/**
+ * Names the bots that will stop, and the channels and spaces that will lose their last owner.
+ * @param {Replies.RemovalPreview} preview
+ */
 function cautions({ bots = [], ownerless_channels: channels = [], ownerless_spaces: spaces = [] }) {
   /** @type {(key: 'stoppedBots' | 'channelsLoseOwner' | 'spacesLoseOwner', names: string[]) => HTMLElement[]} */
   const naming = (key, names) =>

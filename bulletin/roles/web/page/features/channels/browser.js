@@ -114,7 +114,8 @@ export class ChannelBrowser {
   }
 
   /**
-   * The store knows of joins since the list was read, which change the counts.
+   * Fills a channel's row. The count of members is corrected if the user has joined or left since the list
+   * was read.
    * @param {HTMLElement} row
    * @param {Channel} channel
    */

@@ -22,7 +22,8 @@ import { say } from './sentences.js';
  */
 async function preview(board, channel, wanted) {
   if (wanted.private === undefined && !wanted.keep_days) return {};
-  // Level 26 can't tell whether any posts are concerned, and it drops no guests.
+  // A board at level 26 has no preview, so assume that posts are affected. At that level, no guest loses
+  // access to a channel that becomes private.
   if (!board.supports('preview_change')) {
     return { publishes: wanted.private === false, deletes: Boolean(wanted.keep_days) };
   }
@@ -41,7 +42,7 @@ function sentencesAboutThePast(found) {
 
 /**
  * @param {Store} board
- * @param {ChannelSettings} settings A large channel's omit the ordinary members.
+ * @param {ChannelSettings} settings In a large channel, its roles omit the ordinary members.
  * @param {string[]} staying Those who have joined the channel.
  */
 function sentencesAboutClosing(board, { papel: roles = {} }, staying = []) {

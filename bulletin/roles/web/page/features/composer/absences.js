@@ -11,7 +11,10 @@ import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 
 const NAMED_MAX = 3;
 const TYPING_PAUSE_MS = 500;
-/** An at sign and the words that a name may take. The rest of a draft stays on the device. */
+/**
+ * Matches an at sign and the next five words, which may be a name. Only these parts of a draft are sent to
+ * the board, to look people up.
+ */
 const POSSIBLE_MENTION = /@[^\s@]+(?: [^\s@]+){0,4}/g;
 
 const say = sentenceTable({
@@ -28,13 +31,17 @@ export class Absences {
     this.board = board;
   }
 
-  /** @param {string} text Returns a sentence for each of the first absent people, and one for the others. */
+  /**
+   * Returns a sentence for each of the first absent people in a text's mentions, and one for the rest.
+   * @param {string} text
+   */
   sentencesFor(text) {
     const { user: writer, people, directory } = this.board;
     if (!directory.isComplete) this.#lookUp(text.match(POSSIBLE_MENTION)?.join(' ') ?? '');
     if (!text.includes('@')) return [];
     const folded = fold(text);
-    // Parsing compiles all names, so a key press must not do it for everybody who is on holiday.
+    // `timesCalled` compiles a pattern of all names, which is too slow to do for every absent person at each
+    // key press. So a cheap search for the name comes first.
     const absent = [...people].filter((user) => user !== writer && isAway(user)
       && namesOf(user).some((name) => folded.includes(`@${fold(name).split(' ')[0]}`))
       && timesCalled(text, user, people));
@@ -44,7 +51,10 @@ export class Absences {
     return number > 0 ? [...named, say('moreAway', { number })] : named;
   }
 
-  /** @param {string} mentions Those that were pasted, or are in an old draft, may be of people who aren't cached. */
+  /**
+   * Fetches the mentioned people. They may not be cached if the text was pasted, or is an old draft.
+   * @param {string} mentions
+   */
   #lookUp(mentions) {
     if (mentions === this.#mentions) return;
     this.#mentions = mentions;

@@ -47,7 +47,8 @@ export class CrowdCheck {
   }
 
   /**
-   * Returns a warning for a dialog, which can't show a second question; or '' if the text needs none.
+   * Returns a warning if a text mentions too many people, or else ''. This is for dialogs, which can't open
+   * the question of `confirm` on top of themselves.
    * @param {string} name
    * @param {string} text
    */
@@ -57,7 +58,7 @@ export class CrowdCheck {
   }
 
   /**
-   * Calls `proceed`, at once or after a question.
+   * Calls `proceed`. If a post would reach too many people, the user must agree first.
    * @param {string} name
    * @param {number} count
    * @param {() => void} proceed

@@ -1,5 +1,6 @@
 // @ts-check
-// The note above the composer that tells a writer of mentions that have reached nobody, or will, and of absences.
+// The note above the composer. It tells the writer if a mention has reached nobody or will reach nobody, and
+// if a mentioned person is away.
 
 import { ignoreRefusal, insist, write } from '../../api/ask.js';
 import { CLOSE, element, icon } from '../../basics/dom.js';

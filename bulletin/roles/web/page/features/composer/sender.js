@@ -39,7 +39,8 @@ const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usua
 const conversationOf = (entry) => ('to' in entry ? entry.to : entry.name);
 
 /**
- * An edit replaces the whole text. A tick that waited offline must not undo what another device has written.
+ * Returns the post's newest text, with the user's tick of a checkbox applied to it. An edit replaces the
+ * whole text, so a tick that waited offline would otherwise undo what another device has written since.
  * @param {import('../../model/pending.js').Target} target
  * @param {Tick} tick
  * @param {string} [ticked]
@@ -47,7 +48,8 @@ const conversationOf = (entry) => ('to' in entry ? entry.to : entry.name);
 async function newestWithTick({ channel, dst }, tick, ticked = '') {
   const where = channel ? { channel } : { with: dst };
   const { messages: [post] } = await read('history', { ...where, since: tick.place - 1, limit: 1 });
-  // A post that is gone is refused by the board. One in an inbox that the user can't read is still theirs to edit.
+  // If the post can't be read, send the edit as it is. The board refuses it if the post is gone. But the post
+  // may also be in an inbox that the user can't read, and then they may still edit it.
   if (!post || place(post) !== tick.place) return ticked;
   const merged = mergeTick(tick.old, ticked, post.message);
   if (!merged) throw new Refused({ description: sayOfChanges('tickOutdated') });

@@ -25,14 +25,15 @@ const MOST = 6;
 
 /**
  * @typedef {object} Sources
- * @property {() => string[]} people The cached ones.
- * @property {() => string} [channel] The open one, or empty.
- * @property {() => string[]} [members] Those who have a role in it.
+ * @property {() => string[]} people The people in the page's cache.
+ * @property {() => string} [channel] The open channel, or ''.
+ * @property {() => string[]} [members] The people who have a role in that channel.
  * @property {string[]} [best] The servers' matches, in their order.
  * @property {() => string[]} recent The authors in the open conversation, the latest first.
- * @property {() => string[]} [handles] Those that can be used here.
+ * @property {() => string[]} [handles] The handles that can be mentioned here.
  * @property {() => boolean} mayMentionAll
- * @property {(typed: string) => string[]} channels Titles, or names where there is none or the name is typed in full.
+ * @property {(typed: string) => string[]} channels The channels' titles. A channel's name takes the place of
+ *   its title if it has none, or if the name is typed in full.
  */
 
 /** @param {string} before The text before the cursor. */
@@ -63,8 +64,9 @@ function skipsWordsOf(name, typed) {
 }
 
 /**
- * Returns the people who fit, and then the handles and `@all`. An exact match comes first, followed by those who wrote last,
- * and by the channel's members. Other guests come last, since they probably can't read it.
+ * Returns the people who fit, and then the handles and `@all`.
+ * An exact match comes first, followed by those who wrote last, and by the channel's members. Any other
+ * guests come last, since they probably can't read the channel.
  * @param {string} typed
  * @param {Sources} sources
  */
@@ -95,7 +97,7 @@ function mentionsFor(typed, { people, recent, mayMentionAll, members, handles, b
   // First once it is typed in full, so that Enter doesn't turn @all into @allan.
   const whole = groups.filter(({ label }) => label === typed.toLowerCase());
   const rest = groups.filter((each) => !whole.includes(each));
-  // People leave them half of the list, in which @all keeps its place.
+  // However many people match, handles and @all may take half of the list. If they don't all fit, @all stays.
   const room = Math.max(MOST / 2, MOST - whole.length - ranked.length);
   const last = rest.length > room ? [...rest.slice(0, room - 1), rest[word ? rest.length - 1 : room - 1]] : rest;
   return [...whole, ...ranked.slice(0, MOST - whole.length - last.length), ...last];

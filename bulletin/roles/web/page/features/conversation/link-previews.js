@@ -9,16 +9,23 @@ import { preview, previewKey } from '../../widgets/posts/preview.js';
 
 const PREVIEWS_MAX = 2; // for each post
 const CONCURRENT_READS = 4;
-/** These may change a preview's names, or whether a conversation may show it. The last one follows each expiry. */
+/**
+ * The events that may change the names in a preview, or whether a conversation may show it. `reloaded` also
+ * follows each check for expired posts.
+ */
 const REDRAWING_EVENTS = ['channel', 'channels', 'settings', 'people', 'names', 'reloaded'];
 
 /** @typedef {HTMLElement & {links: HTMLAnchorElement[], here: string}} Box */
 /** @typedef {import('../../state/linked-posts.js').Target} Target */
 
 export class LinkPreviews {
-  /** @type {Set<Box>} Those that are observed. */
+  /** @type {Set<Box>} The boxes whose position on the screen is being observed. */
   #boxes = new Set();
-  /** @type {Set<Box>} Those within a screen of the viewport. Reading ahead keeps the list still in view. */
+  /**
+   * The boxes within a screen of the viewport. Their posts are read ahead of time, so that the visible posts
+   * don't move when a preview arrives.
+   * @type {Set<Box>}
+   */
   #near = new Set();
   #readNear = coalesced(async () => {
     for (let wanted = this.#unread(); wanted.length; wanted = this.#unread()) {
@@ -99,7 +106,8 @@ export class LinkPreviews {
   }
 
   /**
-   * Clicks the link, which works even if the address bar has its address already.
+   * Opens a preview's post by clicking its link. Unlike setting the page's address, a click also works if the
+   * address is already the same.
    * @type {(link: HTMLAnchorElement, target: Target) => void}
    */
   #open = (link, target) => {

@@ -189,7 +189,10 @@ export class Log {
     this.previews?.show();
   }
 
-  /** Previews come after the first look, and must not push the new posts that it showed out of view. */
+  /**
+   * Draws the previews of links, which arrive after the conversation has opened. If the view is still as it
+   * opened, it is positioned again, so that the previews don't push the first new posts out of it.
+   */
   #drawPreviews(draw) {
     const line = this.list.querySelector('.new');
     const isFirstLook = this.following && this.list.lastChild === this.lastAtStart && line && this.#top(line) >= 0;
@@ -302,7 +305,11 @@ const highlightedUser = (post, { me }) => (post?.mencoes?.includes(me) === false
 
 const isAccepted = (post, { question }) => Boolean(post) && post.seq === question?.accepted;
 
-/** A tick is an edit, which would withdraw an answer's acceptance. Most posts fail the first, cheap test. */
+/**
+ * Whether the user may tick a post's checkboxes. An accepted answer is excluded, because a tick is an edit,
+ * which would withdraw the acceptance. The cheap search for brackets comes first, since it rules out most
+ * posts.
+ */
 const mayTick = (post, context) => /\[[ xX]\] /.test(post?.message ?? '') && post.pending?.operation !== 'delete'
   && !isAccepted(post, context) && Boolean(context.actions(post).edit);
 
@@ -420,7 +427,10 @@ function tickBox(post, box, hasTitle, context) {
   if (message !== old) sender.change('edit', post, { message }, { tick: { old, place: place(post) } });
 }
 
-/** `shown`: the post's files or its poll, if they are there. `oldText` and `oldBox`: likewise its text, and its `linkBox`. */
+/**
+ * Returns a row's content. The last three arguments are elements from the row's previous drawing, if it had
+ * them: `shown` has the post's files or its poll, `oldText` its text, and `oldBox` is its `linkBox`.
+ */
 function content(row, context, shown, oldText, oldBox) {
   const { post } = row;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
@@ -585,7 +595,10 @@ function item({ mark, text, box }, inside, tick) {
   return element('li', { className: isNumbered(mark) ? 'task' : 'task unnumbered' }, sign, checkbox(box, words.textContent, tick), words);
 }
 
-/** The label widens the target for a finger, and has the typed brackets for copying. Without `tick`, the box is disabled. */
+/**
+ * Returns a checklist's checkbox, which is disabled without `tick`. Its label widens the target for a finger.
+ * The label also has the brackets as they were typed, so that copying the text includes them.
+ */
 function checkbox({ index, isTicked, typed }, name, tick) {
   const input = element('input', { type: 'checkbox', checked: isTicked, disabled: !tick, 'aria-label': name, 'data-action': `tick ${index}` });
   input.onchange = () => tick({ index, isTicked: input.checked });

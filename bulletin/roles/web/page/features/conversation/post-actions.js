@@ -60,7 +60,8 @@ export class PostActions {
     const isCounted =
       (!board.isOwn(post) || isReminder(post)) && !post.imported && !archived && !board.isMuted(post.channel ?? '')
       && !board.isOutside(post.channel);
-    const maySave = board.proven && !board.isErased(destinationOf(post)); // no request can name that recipient
+    // A request to save a private message names its recipient, and an erased user no longer has a name.
+    const maySave = board.proven && !board.isErased(destinationOf(post));
     const isSaved = savedAfter(board, this.sender.outbox.changes()).has(savedKey(post));
     // In a thread of questions, the mark is on the first post.
     const marksThread = board.isThreaded(name) ? asked : isTeam();

@@ -130,9 +130,9 @@ export class Reading {
   }
 
   /**
-   * Notes what the screen shows of an unread post for the user, and returns whether they have seen its text.
-   * That takes its beginning and their name, which in a long post may be screens apart.
-   * If the name is folded away, the post is unfolded.
+   * Records what the screen shows of an unread post that is meant for the user, and returns whether they have
+   * now seen its text. They must have seen both its beginning and the mention of their name, which in a long
+   * post may be screens apart. If the mention is behind "Show all", the post is unfolded.
    * @param {Post} post
    */
   #hasSeenText(post) {
@@ -149,7 +149,10 @@ export class Reading {
     return sight.hasBeginning && sight.hasName;
   }
 
-  /** @param {number} seq Whether the screen has shown this mention's beginning, but not yet the user's name. */
+  /**
+   * Whether the screen has shown the beginning of a post that mentions the user, but not yet their name.
+   * @param {number} seq
+   */
   awaitsName(seq) {
     const sight = this.#sights.get(seq);
     return Boolean(sight?.hasBeginning && !sight.hasName);

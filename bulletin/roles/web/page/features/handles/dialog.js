@@ -17,7 +17,7 @@ import { say } from './sentences.js';
 
 class HandleDialog {
   #name = '';
-  /** Counts the openings, so that a late reply changes no later one. */
+  /** Counts how often the dialog was opened, so that a late reply to an earlier opening is ignored. */
   #visit = 0;
   #help = element('p', { className: 'muted' });
   #list = element('ul', { className: 'handle-people' });
@@ -84,7 +84,10 @@ class HandleDialog {
   }
 }
 
-/** @type {HandleDialog | undefined} One serves all handles, since a picker listens to the store for good. */
+/**
+ * One dialog serves all handles, because its picker never stops listening to the store.
+ * @type {HandleDialog | undefined}
+ */
 let dialog;
 
 /** @type {(board: Store, name: string) => Promise<void>} */

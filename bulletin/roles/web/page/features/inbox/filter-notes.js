@@ -33,7 +33,8 @@ const PROBLEMS = {
 
 /**
  * @param {{filtro: string, problema?: string}[]} filters Those that the board found in the query.
- * @param {boolean} isEmpty Whether nothing was found. The query may be a command, such as `java -jar`.
+ * @param {boolean} isEmpty Whether nothing was found. Only then does a note point out an excluded word, since
+ *   the user may have searched for a command such as `java -jar`.
  */
 export function filterNotes(filters, isEmpty) {
   const excluded = isEmpty && filters.find(({ filtro, problema }) => !problema && /^-[^:：]+$/.test(filtro));

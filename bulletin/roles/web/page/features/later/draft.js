@@ -50,7 +50,9 @@ export function askToSchedule(source) {
     if (!time.node.isConnected) return; // the user has closed the dialog during an upload
     if (!draft.files.every((file) => file.uploadFor(draft)?.about.id)) throw refusal('filesNotReady');
     const { text, reply, files = [], uploads: keys = [], isAnonymous } = toEntry(draft, { place, user });
-    // Level 26 refuses the choice. An asker has made none, since waiting is the default of their follow-ups.
+    // A board at level 26 refuses `keep_waiting` in a scheduled post. That refusal is right if the user chose
+    // to keep the question waiting. But for the question's own author, waiting is only the default, so the
+    // field is left out.
     const mayAsk = board.supports('LATER_KEEPS_WAITING') || !(root && board.isOwn(root));
     const message = withLines(root && !draft.answered ? keepingTypedMention(text, root, user) : text, files);
     const { at } = await writeOnce('schedule', {
@@ -92,7 +94,10 @@ export function askAboutRemindCommand(source, postAsText) {
     button: sayCommon('remind'), send });
 }
 
-/** @type {(source: Source, postAsText: () => void) => void} Only the terminal's chat has `/later`. */
+/**
+ * Explains that only the terminal's chat has the command `/later`, and offers to post the draft as text.
+ * @type {(source: Source, postAsText: () => void) => void}
+ */
 export const askAboutLaterCommand = ({ board }, postAsText) =>
   askToPostAsText(`${say('noLaterCommand')} ${board.proven ? say('useClock') : ''}`, postAsText);
 

@@ -61,7 +61,10 @@ export class LiveList {
     showOnce(this.dialog);
   }
 
-  /** @param {Parameters<typeof postAddress>[0]} target Closes the list, and shows a post or its thread. */
+  /**
+   * Closes the list, and shows a post or its thread.
+   * @param {Parameters<typeof postAddress>[0]} target
+   */
   goTo(target) {
     this.dialog.close();
     navigate(postAddress(target, (each) => this.board.exists(each)));

@@ -1,5 +1,6 @@
 // @ts-check
-// The posts of the saved items that a list shows. A change makes it read only those that may be affected.
+// Reads and caches the posts of the saved items that a list shows. After a change on the board, only the
+// posts that it may affect are read again.
 
 import { read } from '../../api/ask.js';
 import { savedKey } from '../../state/later.js';
@@ -11,7 +12,10 @@ const PAGE_MAX = 100;
 export class SavedPosts {
   /** @type {Map<number, Item>} The items as they were last read, with their posts, by their numbers. */
   #read = new Map();
-  /** @type {Map<number, Item>} Those that nothing has changed since their request began. */
+  /**
+   * @type {Map<number, Item>} The items that are current: no change has concerned them since their read
+   *   began.
+   */
   #fresh = new Map();
   /** @type {Map<number, boolean>} Whether the user could read each item's channel when its request began. */
   #access = new Map();
@@ -25,13 +29,17 @@ export class SavedPosts {
     this.filter = filter;
   }
 
-  /** @param {Item} item Returns it with its post if that is readable, or undefined before it is read. */
+  /**
+   * Returns an item with its post, or without it if the post can't be read. Before the item's first read,
+   * this returns undefined.
+   * @param {Item} item
+   */
   get(item) {
     return this.#read.get(item.number);
   }
 
   /**
-   * Forgets that the posts which a change may concern are current. Returns whether there are any.
+   * Marks the posts that a change may concern as outdated, and returns whether there are any.
    * @param {Change} change
    */
   expire(change) {
@@ -62,7 +70,10 @@ export class SavedPosts {
     for (let wanted = stale(); wanted.length; wanted = stale()) await this.#readPage(wanted);
   }
 
-  /** @param {Item[]} wanted Reads one page, from the latest saved of these. */
+  /**
+   * Reads one page of saved items, beginning with the most recently saved of the wanted ones.
+   * @param {Item[]} wanted
+   */
   async #readPage(wanted) {
     for (const item of wanted) {
       this.#fresh.set(item.number, item); // a change during the request undoes this

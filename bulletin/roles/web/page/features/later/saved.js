@@ -40,7 +40,7 @@ function keepHeight(row) {
 
 /**
  * @typedef {object} Slot A place in the list.
- * @property {number} key The number of its first item.
+ * @property {number} key The number of the item that first had this place. It stays if `item` changes.
  * @property {Replies.SavedItem} item A post that is saved again is a new item.
  * @property {boolean} isRemoved
  * @property {boolean} [wasReadable] Whether the post was shown, and so can be saved again.

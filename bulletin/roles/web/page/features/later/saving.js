@@ -1,5 +1,6 @@
 // @ts-check
-// Saves and unsaves a post. The board cancels an unsaved post's reminder, so saving it again restores that.
+// Saves and unsaves a post. Unsaving makes the board cancel the post's reminder, so the page sets the
+// reminder again if the user saves the post again.
 
 import { language } from '../../basics/locale.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
@@ -17,7 +18,10 @@ export const say = sentenceTable({
 /** The last line of a post's reminder. */
 const LINK_LINE = /(?:^|\n)([^\n]*#\S+\/\d+)$/;
 
-/** @param {Replies.ScheduledPost} entry Separates the user's text from the link that the board has added. */
+/**
+ * Splits a reminder's message into the user's text and the link that the board has added.
+ * @param {Replies.ScheduledPost} entry
+ */
 export function splitReminder({ about, message }) {
   const found = about ? LINK_LINE.exec(message) : null;
   return { note: message.slice(0, found?.index), link: found?.[1] ?? '' };
@@ -32,7 +36,10 @@ export function reminderOf(board, post) {
   return reminder && reminder.at * 1000 > Date.now() ? reminder : undefined;
 }
 
-/** @param {Replies.ScheduledPost} reminder Returns the fields of the request that sets it again. */
+/**
+ * Returns the fields of the request that sets a cancelled reminder again.
+ * @param {Replies.ScheduledPost} reminder
+ */
 export const restoring = (reminder) =>
   ({ at: reminder.at, message: splitReminder(reminder).note || undefined, language });
 

@@ -46,7 +46,10 @@ function fileLink(file, user) {
   return element('a', { dir: 'auto', ...target }, nameOf(file));
 }
 
-/** @param {Entry} entry Returns a checkbox for each attachment, and a function that returns the ticked files. */
+/**
+ * Returns a checkbox for each attachment, and a function that returns the ticked files.
+ * @param {Entry} entry
+ */
 function fileChoice({ files = [] }) {
   const boxes = files.map(() => element('input', { type: 'checkbox', name: 'file', checked: true }));
   return {
@@ -56,7 +59,10 @@ function fileChoice({ files = [] }) {
   };
 }
 
-/** @type {(entry: Entry, text: string, files: object[]) => string} Adds the lines that the user doesn't edit. */
+/**
+ * Returns the whole message: the edited text, a reminder's link, and a line for each file.
+ * @type {(entry: Entry, text: string, files: object[]) => string}
+ */
 function messageOf(entry, text, files) {
   const message = withLines([text.trim() && text, splitReminder(entry).link].filter(Boolean).join('\n'), files);
   if (!message) throw refusal('noText');

@@ -22,14 +22,16 @@ async function findSent(board, { number, channel, dst, message, at, weekly }) {
 }
 
 /**
- * Returns the post that a weekly entry has sent since it was read. The board refuses nothing then: a series goes on.
+ * Returns the post that a weekly entry has sent since the page read the entry. `sentBefore` can't notice
+ * that: the entry stays scheduled for its next time, so the board doesn't refuse a request about it.
  * @type {(board: Store, entry: Entry) => Promise<Post | undefined>}
  */
 export const findRecurred = async (board, entry) =>
   (entry.weekly && !entry.stopped && entry.at * 1000 <= Date.now() ? findSent(board, entry) : undefined);
 
 /**
- * Awaits a request about an entry. If that was sent meanwhile, it returns the post.
+ * Awaits a request that changes or cancels an entry. If the board refuses it because the entry was sent
+ * meanwhile, this returns the post that was sent.
  * @type {(board: Store, entry: Entry, request: Promise<unknown>) => Promise<Post | undefined>}
  */
 export async function sentBefore(board, entry, request) {

@@ -21,7 +21,10 @@ export function inWords(seconds) {
     { weekday: 'short', day: 'numeric', month: 'short', year, hour: 'numeric', minute: '2-digit' }).format(time);
 }
 
-/** @param {string} zone Returns it, or the device's if the browser can't tell the time there. */
+/**
+ * Returns a time zone, or the device's zone if the browser doesn't know that one.
+ * @param {string} zone
+ */
 const clockOf = (zone) => knownZone(zone) ?? deviceZone();
 
 /**
@@ -55,9 +58,12 @@ export class TimeFields {
   #toggles;
   #zone;
   #offersDays;
-  /** A single day follows the date, until the user chooses days. */
+  /** Whether the ticked day of the week follows the date. That ends when the user chooses days. */
   #dayFollowsDate;
-  /** The date of a series that has begun follows the days, so that an added day counts in this week too. */
+  /**
+   * Whether the date moves to the series' next time when the user changes its days. That is so for a series
+   * that has begun, so that an added day counts in this week too.
+   */
   #dateFollowsDays = false;
   #initialState;
 
@@ -119,7 +125,10 @@ export class TimeFields {
     this.#update();
   }
 
-  /** The field shows neither the day of the week, nor that the series begins on a later day. */
+  /**
+   * Updates the ticked days, and spells out when the post will be sent. The date field alone shows neither
+   * the day of the week, nor that a series begins on a later day.
+   */
   #update() {
     if (this.#dayFollowsDate) this.#toggles.days = [weekdayOf(this.#input.value)];
     this.#toggles.node.hidden = !(this.#offersDays && this.#weekly.checked);
@@ -128,7 +137,8 @@ export class TimeFields {
   }
 
   /**
-   * Returns the field's time, that of the first post, and the series; or what is wrong.
+   * Returns the field's time as `at`, the time of the first post as `first`, and the series if there is one.
+   * If the choice is invalid, this returns the key of the sentence that says why.
    * @returns {{at: number, first: number, series?: Series} | Parameters<typeof say>[0]}
    */
   #choice() {
@@ -147,8 +157,9 @@ export class TimeFields {
   }
 
   /**
-   * Returns the fields of a request, or throws a refusal. The board moves `at` to the first chosen day: it takes
-   * the series' time of day from `at`, and summer time may skip that time on the first day.
+   * Returns the fields of a request, or throws a refusal.
+   * It sends the field's time, and leaves it to the board to move that to the first chosen day. The board
+   * takes the series' time of day from `at`, and on the first day, daylight saving time may skip that time.
    */
   read() {
     const choice = this.#choice();

@@ -30,7 +30,8 @@ const CHANNEL_ROLES = /** @type {const} */ ({ dono: 'channelOwner', moderador: '
 const fact = (term, ...description) => [element('dt', { className: 'muted' }, term), element('dd', {}, ...description)];
 
 /**
- * The person's own texts take the whole width, because a phone leaves little beside a term.
+ * Adds a person's profile to their card. The texts that they wrote take the card's whole width, because a
+ * phone leaves little room beside a label.
  * @param {HTMLElement} facts
  * @param {string} user
  */

@@ -37,9 +37,11 @@ const proposalsFor = (purpose, settings) => PROPOSALS[purpose].filter(
 /**
  * @param {AccountSettings} settings The board's current ones.
  * @param {(purpose: Purpose) => void} changed
- * @param {() => boolean} admitsGuests Call `explain` when its answer changes.
- * @param {Setting[]} omitted Only the setup has a first channel. Only a board that is not in use yet can
- *   switch joining on without its dialog.
+ * @param {() => boolean} admitsGuests Whether links will create guests. When its answer changes, call the
+ *   `explain` that this function returns.
+ * @param {Setting[]} omitted The settings not to propose. By default, these are the two that only the setup
+ *   offers: announcements in the first channel, and joining. A board that is already in use can't
+ *   switch joining on without the dialog that enrols people.
  */
 export function purposeChoice(settings, changed, admitsGuests, omitted = ['anuncios', 'adesao']) {
   let chosen = settings.finalidade;

@@ -28,7 +28,8 @@ import { unreadCue } from './unread-cue.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
-const MOST_CHANNELS = 250; // besides the user's own, since everybody may be in all of a company's
+// The user's own channels are listed beyond this limit, since a user may be in every channel of a company.
+const MOST_CHANNELS = 250;
 const FOUND_PEOPLE = 20;
 
 export class Sidebar {

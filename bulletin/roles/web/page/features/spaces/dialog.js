@@ -144,7 +144,7 @@ export class SpaceDialog extends TabbedDialog {
       const like = (old.find((each) => each.creates_accounts) ?? old[0])?.id;
       const link = await createLink(this, { kind: 'join', space, replace: true, like });
       replaces.closest('dialog')?.close();
-      // An open roster keeps the people who are chosen to be added.
+      // Reopening the dialog for the same space would make its roster forget the people chosen to be added.
       if (!this.dialog.open || space !== this.channel) this.#switchTo(space, 'links');
       const view = this.#linksTab();
       this.select('links', view);

@@ -30,7 +30,8 @@ export function withCheckboxes(blocks) {
 
 /**
  * Returns a post's source with one checkbox ticked or cleared. If that changes nothing, it is the same source.
- * Blocks have no offsets, so it tries the candidates until the right box changes.
+ * A parsed block doesn't know its place in the source. So this changes one `CANDIDATE` after another, until
+ * parsing the result shows that the right box has changed.
  * @param {string} source
  * @param {{index: number, isTicked: boolean}} wanted
  * @param {(source: string) => Block[]} blocksOf Returns the blocks that the page shows for a source.
@@ -39,7 +40,7 @@ export function withTick(source, { index, isTicked }, blocksOf) {
   /** @param {string} text */
   const stateIn = (text) => withCheckboxes(blocksOf(text)).find(({ box }) => box?.index === index)?.box?.isTicked;
   if (stateIn(source) !== !isTicked) return source;
-  // Each earlier box is a candidate too.
+  // Each earlier box has a candidate of its own, so the first `index` candidates can be skipped.
   for (const candidate of [...source.matchAll(CANDIDATE)].slice(index)) {
     const at = candidate.index + candidate[0].length;
     const changed = `${source.slice(0, at)}${isTicked ? 'x' : ' '}${source.slice(at + 1)}`;

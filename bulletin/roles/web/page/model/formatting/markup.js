@@ -212,7 +212,7 @@ function compileMentions(me, people, withAll, others, handles) {
     for (const { index } of prose.matchAll(/@/g)) {
       if (index < looked || inWord.test(text.substring(index - 2, index))) continue;
       const typed = prose.slice(index, index + NAME_WINDOW);
-      // A handle is matched apart from the names, so that nobody's name can capture it.
+      // Handles are matched separately from people's names, so that no name can take over a handle's mention.
       const [person, handle] = [nameAt(typed, mention), nameAt(typed, handleMention)];
       looked = index + Math.max(person.length, handle.length);
       if (!handle.name && !mine.includes(folded(person.name))) continue;
@@ -441,7 +441,11 @@ function aroundFences(whole) {
  */
 export const parts = (block, me, people = [], withAll = false) => partsFor(me, people, withAll)(block);
 
-/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. Mentions of `others` get `named`, and those of `handles` also `handle`. */
+/**
+ * Like `parts`, but returns a function of the block, so that the names are compiled only once for all blocks
+ * of a post. A mention of one of `others` gets the property `named`. A mention of one of `handles` also gets
+ * the property `handle`.
+ */
 export function partsFor(me, people, withAll, others, handles) {
   const mentions = mentionsFor(me, people, withAll, others, handles);
   return function partsOf({ kind, text, rows, masked = rows ?? text }) {

@@ -15,7 +15,10 @@ export const hasEnded = (end = 0) => end > 0 && end <= Date.now() / 1000;
 /** @param {number} [end] */
 export const endsSoon = (end = 0) => end > 0 && !hasEnded(end) && hasEnded(end - GUEST_NOTICE_SECONDS);
 
-/** @param {string} user Whether this is a guest who can no longer log in. */
+/**
+ * Whether a user is a guest whose access has ended.
+ * @param {string} user
+ */
 export const isEndedGuest = (user) => hasEnded(profileOf(user)?.guest_until);
 
 /** @param {Store} board */

@@ -19,9 +19,10 @@ export const say = sentenceTable({
 });
 
 /**
- * Returns the last day of an absence as YYYY-MM-DD, or nothing if that day is over on this device.
- * An absence ends at the absent person's midnight, and their zone may be private.
- * But 11 hours earlier, UTC has their date in all zones from Hawaii to New Zealand.
+ * Returns the last day of an absence as YYYY-MM-DD, or '' if that day is over on this device.
+ * An absence ends at the absent person's midnight, but their time zone may be private. The date can be found
+ * without it: 11 hours before that midnight, the date in UTC is their last day, in all zones from Hawaii to
+ * New Zealand.
  * @param {number} end In seconds since the epoch.
  */
 export function lastDate(end, now = Date.now()) {
@@ -30,8 +31,9 @@ export function lastDate(end, now = Date.now()) {
 }
 
 /**
- * Names the last day of an absence. Yesterday's name would be taken for a day of next week, so then this names
- * the end on this device's clock.
+ * Names the last day of an absence. If that day is already over on this device, its name would be taken for a
+ * day of next week. In that case, this names the day and time at which the absence ends on this device's
+ * clock.
  * @param {number} end In seconds since the epoch.
  */
 export function lastDay(end, now = Date.now()) {
@@ -44,11 +46,17 @@ export function lastDay(end, now = Date.now()) {
   });
 }
 
-/** @param {string} timeZone Returns nothing for a zone that is newer than this browser. */
+/**
+ * Returns the time of day in a zone, or '' if the zone is newer than this browser.
+ * @param {string} timeZone
+ */
 export const localTime = (timeZone, now = Date.now()) =>
   (knownZone(timeZone) ? new Date(now).toLocaleTimeString(wanted, { timeZone, timeStyle: 'short' }) : '');
 
-/** @param {string} user Returns the text of each field that the person shows now, the most urgent first. */
+/**
+ * Returns the text of each field that a person's profile shows now, the most urgent first.
+ * @param {string} user
+ */
 export function profileTexts(user) {
   const { about = '', time_zone: zone, away_until: end = 0, away_note: note = '' } = shownProfile(user);
   return {

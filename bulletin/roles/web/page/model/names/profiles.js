@@ -18,5 +18,8 @@ export function hasProfiles(board, { politica: policy, perfis: choice, finalidad
  */
 export const shownProfile = (user) => (!isBlockedUser(user) && profileOf(user)) || {};
 
-/** @param {string} user No event says that an absence has ended. */
+/**
+ * Whether a user is away now. This checks the clock, because no event says that an absence has ended.
+ * @param {string} user
+ */
 export const isAway = (user) => (shownProfile(user).away_until ?? 0) > Date.now() / 1000;

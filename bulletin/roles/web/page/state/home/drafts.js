@@ -26,8 +26,9 @@ export class ThreadDrafts {
   }
 
   /**
-   * `post` is the thread's first post, unless it is deleted, blocked or not loaded.
-   * Screens get projected, so a group conversation's post and the user's anonymous question are left out too.
+   * The threads in which the user has a draft. `post` is the thread's first post, unless that is deleted,
+   * blocked or not loaded. Home may be shown on a projector, so `post` is also left out in a group
+   * conversation, and if it is the user's anonymous question.
    */
   get threads() {
     const { channels, user, hasAskedAnonymously } = this.store;

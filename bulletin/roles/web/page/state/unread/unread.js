@@ -42,7 +42,9 @@ export class Unread {
   #liveRoots = new Map();
   /** The thread whose position is moving past loaded posts only, so that the board need not count. */
   #readInFull = '';
-  /** @type {Map<string, number>} In each team's channel, the post that was last marked as unread. */
+  /**
+   * @type {Map<string, number>} On a team's board, the post that was last marked as unread in each channel.
+   */
   #markedPosts;
 
   /**
@@ -338,7 +340,9 @@ export class Unread {
   }
 
   /**
-   * The board stores a mark only as a lower position, which doesn't say that a reply there should count.
+   * Remembers on this device which post the user has marked as unread. The board only lowers the channel's
+   * read position. That doesn't show that the user has marked a reply, which would otherwise not count as
+   * unread.
    * @param {string} name
    * @param {number} seq
    */

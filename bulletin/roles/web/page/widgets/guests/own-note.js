@@ -10,7 +10,10 @@ import { focusMainArea } from '../focus.js';
 import { lastDay } from './dates.js';
 import { say } from './sentences.js';
 
-/** Holds the end whose warning was closed. It is this tab's, so the next visit warns again. */
+/**
+ * The storage key for the end date whose warning the guest has closed. Only this tab remembers it, so the
+ * next visit warns again.
+ */
 const DISMISSED_END = 'dismissed-guest-end';
 
 const note = element('p', { id: 'guest-note', className: 'muted' });

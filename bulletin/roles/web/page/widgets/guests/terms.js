@@ -39,7 +39,10 @@ export async function spaceLinkTerms(board) {
   return { channels: [], sso_members: (await read('sso')).join_as === 'members' };
 }
 
-/** @param {Replies.GuestTerms} terms Returns what its channels are called, for a page that isn't logged in. */
+/**
+ * Returns the labels of an invitation's channels, for a page that isn't logged in.
+ * @param {Replies.GuestTerms} terms
+ */
 export const channelLabels = ({ channels, titles = channels }) => titles.map((title) => `#${readable(title)}`);
 
 /** @param {Replies.GuestTerms} terms Returns the login's greetings for whoever opens a guest's invitation. */

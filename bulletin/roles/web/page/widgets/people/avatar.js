@@ -14,7 +14,8 @@ import { addPhoto } from './photos.js';
  * Draws a user's avatar into an element of the class `face`. The colour depends on the user name, so it survives a new display name.
  * @param {HTMLElement} face
  * @param {string} user
- * @param {{bot?: boolean, anonymous?: boolean}} [post] A webhook's gets no photo, since a person may have its name.
+ * @param {{bot?: boolean, anonymous?: boolean}} [post] A webhook's post gets no photo, since a person may
+ *   have the same name as the webhook.
  */
 export function paintAvatar(face, user, post) {
   const isNameless = [ERASED_USER, ANONYMOUS_USER].includes(user);

@@ -11,17 +11,21 @@ import { queueLoad } from '../posts/load-queue.js';
 /** @typedef {HTMLElement & {person?: string, shownPhoto?: string, queuedPhoto?: string}} Face */
 
 /**
- * The last photos by their ids. The browser reuses a picture in memory for as long as an element has it.
+ * The most recently loaded photos, by their ids. As long as an element holds a picture, the browser reuses it
+ * from memory.
  * @type {Map<string, HTMLImageElement>}
  */
 const loaded = new Map();
 const LOADED_MAX = 300;
-/** In pixels. A small file can claim a size that takes a gigabyte to draw. */
+/**
+ * The largest width or height of a photo, in pixels. A small file can claim a size that takes a gigabyte to
+ * draw.
+ */
 const SIDE_MAX = 1024;
 let me = '';
 
 /**
- * @param {Face} face Its initials were just drawn.
+ * @param {Face} face An avatar whose initials were just drawn.
  * @param {string} person Empty if the face must not get a photo.
  */
 export function addPhoto(face, person) {

@@ -64,7 +64,10 @@ export class PeoplePicker {
   #staff = new Set();
   /** @type {Set<string> | null} Fetched when the first person is chosen. */
   #removed = null;
-  /** Identifies the staying members in the report, which a screen reader repeats whenever it is redrawn. */
+  /**
+   * The members who stay, as the report last showed them. `followMembers` redraws the report only if they
+   * have changed, because a screen reader repeats it every time.
+   */
   #shownStaying = '[]';
   /** @type {HTMLElement} Holds the question about a table's name columns, or its groups. */
   #question = element('div', { className: 'table-question' });
@@ -387,7 +390,10 @@ export class PeoplePicker {
     if (this.users().some((user) => removed.has(user))) this.#showReport();
   }
 
-  /** Divides the rows that a status leaves out into those of members, who stay, and the others. */
+  /**
+   * A pasted table may mark people as inactive, and then their rows are left out. This divides those rows
+   * into `staying`, for people who are members already and remain so, and `inactive`, for the others.
+   */
   #inactiveRows() {
     const { entries = [], left_out: leftOut = [] } = this.#table;
     const rows = leftOut.filter((row) => !row.groups);
@@ -401,7 +407,11 @@ export class PeoplePicker {
     };
   }
 
-  /** @param {Replies.ClassListEntry[]} rows Staff are removed one by one, in the list of members. */
+  /**
+   * Offers to remove the ordinary members in these rows. Staff are left out: they are removed one by one, in
+   * the list of members.
+   * @param {Replies.ClassListEntry[]} rows
+   */
   #removalOffer(rows) {
     const { members } = this.options;
     const users = [...new Set(rows.map((row) => row.users[0]))].filter((user) => members?.roleOf(user) === 'membro');
