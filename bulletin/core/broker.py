@@ -1,8 +1,8 @@
 """The logic of the broker, without I/O: it distributes requests to servers and retries them until answered.
 
 All requests of one turn of the reactor go to one server in one message, and those of the next turn go to the
-next server. Only large requests, and those that are marked for the leader, go straight to the leader. If the
-servers are busy, requests are queued fairly between client connections.
+next server. Only large requests, and those that their sender has marked for the leader (`LEADER_MARK`), go
+straight to the leader. If the servers are busy, requests are queued fairly between client connections.
 
 If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
 Two servers may therefore work on the same request, but deduplication by id lets it take effect only once.

@@ -1,4 +1,8 @@
-"""Tells the modules that fill a table by importing others whether those imports run."""
+"""Tells whether imports are lazy, as they are in a short command of the terminal.
+
+Some tables, such as that of the operations, are filled as a side effect of importing modules. With lazy
+imports, such a table would stay incomplete.
+"""
 
 import sys
 

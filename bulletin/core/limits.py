@@ -50,11 +50,11 @@ MENTIONS_MAX: Final = 500
 HANDLES_MAX: Final = 200
 HANDLE_PEOPLE_MAX: Final = 100
 HANDLE_CHARACTERS_MAX: Final = 32
-"""A board's handles, such as ``@oncall``, the people in each, and the length of its name."""
+"""The maximum number of handles, such as ``@oncall``, of people in a handle, and of characters in its name."""
 
 PROFILE_LINE_BYTES_MAX: Final = 160
 AWAY_DAYS_MAX: Final = 366
-"""The length of a profile's about line and of its note, and how far ahead an absence may end."""
+"""The maximum length of a profile's "about" line and of its absence note, and how far ahead an absence may end."""
 
 PHOTO_BYTES_MAX: Final = 48 * KIB
 """The size of a profile photo. It fits into one piece of an upload."""
@@ -195,7 +195,7 @@ CHANNEL_MEMBERS_MAX: Final = 5000
 """Maximum number of roles in a channel or a space."""
 
 GUEST_NOTICE_SECONDS: Final = 7 * 86_400
-"""How long before a guest's end the guest and the administrators are told."""
+"""How long before a guest's access ends the guest and the administrators are told."""
 
 SPACE_CHANNELS_MAX: Final = 50
 SPACE_LINKS_MAX: Final = 20

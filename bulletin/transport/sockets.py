@@ -161,7 +161,8 @@ class BackXPub(ListeningConnection):
         # connection has closed counts for the descriptor's next connection, until that one closes. Guessing
         # could undercount, and servers stop publishing when the count is zero.
         topics = self._topics_by_descriptor.get(descriptor)
-        # A connection that was cut still delivers what it had queued. All its topics end in a moment.
+        # A connection that we have cut still delivers the subscriptions that it had queued. They are ignored,
+        # since all its topics are removed as soon as it has closed.
         if topics is not None and descriptor not in self._closing:
             self._set_topics(descriptor, topics | {topic} if kind == SUBSCRIBE else topics - {topic})
 

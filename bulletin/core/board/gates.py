@@ -184,13 +184,16 @@ class Gate:
     REMINDERS_KEEP_LINKS: Final = 16
     """Editing the text of a post's reminder keeps its link."""
     UNSAVE_BY_NUMBER: Final = 16
-    """Of the saved messages to erased people that share a ``seq``, one is removed by its number, never all."""
+    """If several saved messages to erased people share a ``seq``, a removal must name one by its number.
+
+    Before this gate, it removed all of them.
+    """
     LATER_KEEPS_WAITING: Final = 16
     """A scheduled reply can keep its question waiting."""
     LATER_WEEKDAYS: Final = 16
-    """A scheduled post can repeat on several days, which older servers would take for one."""
+    """A scheduled post can repeat on several days, which older servers would read as a single day."""
     POLLS_LOCKED: Final = 16
-    """Only a channel's staff can reopen a poll that they have closed."""
+    """If a channel's staff have closed a poll, only the staff can reopen it."""
     SEARCH_EXCLUDES: Final = 16
     """A search understands exclusions and ``is:pinned``, which older servers would take for required words."""
     JOIN_LINKS_HANDED_OVER: Final = 16

@@ -3,7 +3,7 @@
 A command that needs access to a channel is open to the guests who have a role there. Any other is refused
 unless it declares ``for_guests``, so a new one is not open to guests by accident.
 
-The rules that guests have had from their beginning need no gate, since no earlier level has guests.
+The rules that were introduced together with guests need no gate, since no earlier level has guests.
 """
 
 from collections.abc import Callable, Iterable

@@ -84,5 +84,8 @@ class LinkedIdentity(NamedTuple):
 
 
 def merge_identities(backup: LinkedIdentity | None, later: LinkedIdentity | None) -> LinkedIdentity | None:
-    """For a restore, keep a link only if it is still to the same identity. The later one knows of revocations."""
+    """For a restore, keep an account's link only if both boards link it to the same identity.
+
+    The later value is kept, because it also records the revocations since the backup.
+    """
     return later if backup and later and backup.hash == later.hash else None

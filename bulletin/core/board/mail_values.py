@@ -73,7 +73,10 @@ class MailedLink(NamedTuple):
 
 
 def merge_emails(backup: StoredEmail | None, later: StoredEmail | None) -> StoredEmail | None:
-    """For a restore, keep an address only if it is still the same, with the mails that both boards allow."""
+    """For a restore, keep an address only if it is unchanged.
+
+    A kind of mail stays on if both boards allow it.
+    """
     if backup is None or later is None:
         return None
     if not (backup.address and later.address):

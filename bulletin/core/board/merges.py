@@ -20,11 +20,14 @@ class Merge(Enum):
     IF_BOTH = auto()
     """The later value, but only if both boards have one. This is for permissions."""
     IF_SAME = auto()
-    """The value, but only if it is still the same. This is for secrets, since either may have leaked."""
+    """The value, but only if it is still the same.
+
+    This is for secrets: if one has changed, the old or the new one may have leaked.
+    """
     EITHER = auto()
     """The later value, or else the backup's. This is for restrictions."""
     LATER = auto()
-    """The later value, even if there is none. This is for values whose old one could do harm."""
+    """The later value, even if there is none. This is for settings whose old value could do harm."""
     BY_STEP = auto()
     """:mod:`bulletin.core.repairs.merging` has a step for it, because it depends on other values or on posts."""
 
@@ -49,7 +52,10 @@ def merge_values[T](merge: Merge | MergeFunction[T], backup: T | None, later: T 
 
 
 def strictest_first(*values: str | None) -> MergeFunction[str]:
-    """Return the merge that keeps the stricter of two words. List all words, and None for no value."""
+    """Return the merge that keeps the stricter of a setting's two values.
+
+    :param values: all possible values, the strictest first. None stands for a setting without a value.
+    """
     return lambda backup, later: min(backup, later, key=values.index)
 
 

@@ -212,7 +212,7 @@ def count(default: int | None = None, *, minimum: int = 1, maximum: int = CLOCK_
 
 
 def one_of(words: Mapping[str, str], default: str | None = None) -> Values[str]:
-    """Accept a few words. Each is given with its English form."""
+    """Accept one of a few words. ``words`` maps each word, as it is stored, to its English form."""
     return Values(
         lambda value: type(value) is str and value in words, default, words=(*words,), english=words
     )
@@ -277,7 +277,10 @@ def internal[T](_type: type[T]) -> Values[T]:
 def record[Record: NamedTuple](
     type_: type[Record], audited: Mapping[str, str] | None = None
 ) -> Values[Record]:
-    """Like `internal`, for a named tuple. ``audited`` has the words that its handler audits, with their English."""
+    """Like `internal`, for a named tuple.
+
+    :param audited: maps each word that the setting's handler writes to the audit log to its English form.
+    """
     build: Callable[..., Record] = type_
     return Values(
         _accept_nothing, fields=type_._fields, decode=lambda stored: build(*stored), english=audited or {}

@@ -37,7 +37,10 @@ class StoredProfile(NamedTuple):
 
 
 def merge_profiles(backup: StoredProfile | None, later: StoredProfile | None) -> StoredProfile | None:
-    """For a restore, take each field's later value if both boards have one, so that nothing withdrawn returns."""
+    """For a restore, keep only the fields that are filled in on both boards, with their later values.
+
+    So nothing returns that the user has removed or replaced since the backup.
+    """
     if backup is None or later is None:
         return None
     merged = StoredProfile._make(old and new for old, new in zip(backup, later, strict=True))
@@ -84,7 +87,10 @@ class StoredJoinLink(NamedTuple):
 
 
 def merge_join_links(backup: StoredJoinLink | None, later: StoredJoinLink | None) -> StoredJoinLink | None:
-    """For a restore, keep a link only if both boards have it. With another expiry, it was reissued."""
+    """For a restore, keep a link only if both boards have it.
+
+    A different expiry means that it was reissued.
+    """
     return later if backup and later and backup.expires_at == later.expires_at else None
 
 
@@ -152,8 +158,9 @@ class Purge(NamedTuple):
 class Arrival(NamedTuple):
     """A channel's last post when a user got access, and the generation of their read position then.
 
-    :param keeps_mentions: True if the user has joined a channel that they could read before. The earlier posts
-        for them then stay unread, since one of those may be why they were added.
+    :param keeps_mentions: True if the user has joined a channel that they could read before. The earlier
+        posts that are meant for the user, such as mentions, then stay unread. One of those may be the reason
+        why the user was added.
     """
 
     seq: int = 0
@@ -235,8 +242,8 @@ class WaitingPost(NamedTuple):
     :param problem: the wire name of the reason, or else the error code, for which it was last not sent.
     :param is_untold: whether its author has yet to get a note about that.
     :param skipped: the last time that a weekly post has skipped, or 0.
-    :param keeps_waiting: whether a reply keeps its question in the queue. If not it is None, so that the row has
-        the form that level 26 knows.
+    :param keeps_waiting: whether a reply keeps its question in the queue. It is None instead of False, so
+        that the row keeps the form that level 26 knows.
     """
 
     inbox: bool

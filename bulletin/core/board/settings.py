@@ -90,7 +90,7 @@ ENGLISH_NAMES: Final[dict[str, str]] = {}
 
 
 def _register_names(names: str) -> str:
-    """Take a wire name and, after a space, an optional English name. Return the first."""
+    """Split ``"WIRE_NAME ENGLISH_NAME"``, record the English name if there is one, and return the wire name."""
     name, _, english = names.partition(" ")
     if english:
         ENGLISH_NAMES[name] = english
@@ -284,17 +284,24 @@ JOINING: Final = declare("adesao joining", Scope.BOARD, Key.NONE, TRUE,
 JOINING_USED: Final = declare("adesao_usada", Scope.BOARD, Key.NONE, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, merge=Merge.EITHER,
     first_level=27)
-"""`JOINING` or `FOR_EVERYBODY` was once set, so a role in a public channel may lack an owner's approval."""
+"""Records that `JOINING` or `FOR_EVERYBODY` was once set.
+
+From then on, people may have roles in public channels that no owner has approved.
+"""
 
 HANDLE: Final = declare("mencoes_coletivas handles", Scope.BOARD, Key.OTHER, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False, merge=Merge.LATER,
     first_level=27, personal=[])
-"""Has the name of each handle, such as ``oncall``. Guests don't get it."""
+"""The keys are the names of the handles, such as ``oncall``. Guests can't read this setting."""
 
 IN_HANDLE: Final = declare("na_mencao_coletiva in_handle", Scope.USER, Key.OTHER, TRUE,
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_ACCESS, restricts=False, merge=Merge.LATER,
     first_level=27, personal=[Personal(Place.SUBJECT, export=True, key_label="handle")])
-"""The handles that reach the user. A restore keeps the later list, or an alert would page last week's people."""
+"""The handles that reach the user.
+
+A restore keeps the later list. Otherwise ``@oncall`` would notify those who were on duty at the time of the
+backup.
+"""
 
 PROFILES: Final = declare("perfis profiles", Scope.BOARD, Key.NONE,
     one_of({PROFILES_ON: "on", PROFILES_OFF: "off"}),
@@ -762,14 +769,19 @@ QUIET_HOURS: Final = declare("sossego quiet_hours", Scope.OWN, Key.NONE, line(NA
 QUIET_DAYS: Final = declare("dias_de_sossego quiet_days", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.BACKUP,
     personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference", first_level=27)
-"""Whole weekdays without notifications. Released terminals would fail on them inside :data:`QUIET_HOURS`."""
+"""The days of the week on which the user gets no notifications.
+
+They are not part of :data:`QUIET_HOURS`, because the terminal clients of earlier releases would fail to parse
+that.
+"""
 
 PAUSE: Final = declare("pausa pause", Scope.OWN, Key.NONE, SECONDS,
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, merge=Merge.IF_BOTH,
     personal=[Personal(Place.SUBJECT, export=True)], disposable="a notification preference")
 """Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored.
 
-An absence in `PROFILE` sets it too, so a restore merges the two alike.
+An absence in the user's `PROFILE` sets the pause too. So a restore keeps a pause, like an absence, only if
+both boards have one.
 """
 
 FOLLOWING: Final = declare("seguindo following", Scope.OWN, Key.POST, record(ThreadMark),

@@ -78,7 +78,8 @@ from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
 
 if are_imports_lazy():
-    # The handlers would not be loaded, so this process would apply the log differently from the others.
+    # With lazy imports, the handlers' modules would not be loaded, so this process would apply the log
+    # differently from the others.
     raise ImportError("the state machine needs eager imports. Unset PYTHON_LAZY_IMPORTS if it is set")
 
 _packer: Final = msgpack.Packer()

@@ -79,7 +79,7 @@ class _Course:
 
 
 def _without_access(cells: set[str], *, may_be_team: bool) -> set[str]:
-    """Return the roles that add nobody.
+    """Return those of a table's roles whose holders are not added.
 
     In a school's table, an unknown "Madrinha" or "6" may be an outsider.
     In a team's table, an unknown word is a job title, and so is "Manager".

@@ -18,7 +18,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 TIME_PATTERN: Final = "([01]?[0-9]|2[0-3]|24(?![:h.](?!00)[0-9]))(?:[:h.]([0-5][0-9])|h)?"
 _HOURS: Final = re.compile(rf"{TIME_PATTERN} ?[-\u2013] ?{TIME_PATTERN} (.+)", re.IGNORECASE)
 _DAYS: Final = re.compile("([1-7](?:,? ?[1-7]){0,6}) (.+)")
-"""The count is limited, since a request is parsed before its login is checked."""
+"""Matches at most seven days, so that it stays cheap: a request is parsed before its login is checked."""
 
 
 @cache

@@ -140,7 +140,7 @@ def default_level(board: StateMachine, conversation: str, *, has_joined: bool = 
 
 def notification_level(board: StateMachine, user: str, conversation: str) -> str:
     """Return a user's notification level in a channel, or for another user's private messages."""
-    # The first test spares most boards a call for every reader.
+    # `is_outside` repeats the first test. Making it here saves most boards a function call for every reader.
     if conversation in board.settings.channels.joinable and is_outside(board.settings, user, conversation):
         return OUTSIDE
     if chosen := board.settings.get(NOTIFY, user, conversation):

@@ -84,6 +84,7 @@ def complete_table() -> None:
     )
 
 
-# Except in a short command, the table is complete whichever module is imported first.
+# This completes the table whichever module is imported first. A short command of the terminal imports lazily,
+# and loads only the operations that it uses.
 if not are_imports_lazy():
     complete_table()

@@ -23,10 +23,11 @@ class Consequences(Reply):
     :param publishes: whether earlier posts would become public.
     :param deletes: whether existing posts would be deleted.
     :param published_posts: how many would become public. It is absent if the user may not read them.
-    :param deleted_posts: how many would be deleted. It is absent likewise.
+    :param deleted_posts: how many would be deleted. It is also absent if the user may not read them.
     :param dropped_guests: the guests who would lose the channel, unless ``set`` has them in ``keep_guests``.
-    :param exposed_to_guests: the guests to whom the channel would show every member.
-    :param staying_members: the other people who would keep the channel, on a board where people join channels.
+    :param exposed_to_guests: the channel's guests, who would see every member of the board once it is public.
+    :param staying_members: the other people who would stay in the channel once it is private. They are listed
+        only if the board has let people join channels by themselves.
     """
 
     publishes: Annotated[bool, Field("publishes", FLAG, default=False, always=True)] = False
@@ -45,7 +46,7 @@ class PreviewChange(ChannelQuery[Consequences]):
 
     :param private: whether the channel would be private, or None if that stays as it is.
     :param keep_days: the new limit in days, or 0 if there is none to examine.
-    :param keep_posts: the new limit in posts, or 0 likewise.
+    :param keep_posts: the new limit in posts, or 0 if there is none to examine.
     """
 
     private: Annotated[bool | None, Field(f"{PRIVATE} private", is_true, None)] = None

@@ -1,7 +1,7 @@
 """Collects the English names that fields, settings and values declare, and translates messages with them.
 
-The HTTP API and the Python library add them next to the wire's names, so ZeroMQ messages don't grow. A value
-is translated only under an English name that older versions did not send.
+The HTTP API and the Python library add these names next to the wire's names. They are not sent over ZeroMQ,
+so its messages don't grow. A value is translated only under an English name that older versions did not send.
 """
 
 from collections.abc import Mapping
@@ -51,7 +51,11 @@ VALUES: Final[dict[str, Mapping[str, str]]] = {
 """The English values of a field or a setting, by its wire name."""
 
 CHOICES: Final = {name for name in VALUES if name not in RULES or RULES[name].values.words}
-"""The fields that take one of these values. Another field may share its name with an audited setting."""
+"""The fields that accept only the words that :data:`VALUES` has for them.
+
+That excludes the settings whose words appear only in the audit log, since an unrelated field may have the
+same name.
+"""
 
 _WIRE_VALUES: Final = {
     name: {english: wire for wire, english in reversed([*values.items()])} for name, values in VALUES.items()

@@ -59,7 +59,8 @@ class SetHandle(Write[Noted]):
 
     def check_texts(self, board: BoardState) -> Refusal | None:
         is_new = not (self.removes or board.settings.handles.exists(self.name))
-        # A guest is refused anyway, and must not learn the names of people who are out of sight.
+        # This check skips guests. They are refused later anyway, and this refusal would reveal the name of a
+        # person whom they may not see.
         if is_new and self.user not in board.settings.guests.names and has_namesake(self.name, board.names):
             return Refusal(Code.NAME_IN_USE, "nome", Reason.HANDLE_HAS_NAMESAKE)
         return None

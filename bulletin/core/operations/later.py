@@ -77,7 +77,8 @@ class SavePost(Write[Amended]):
     """A request to save a post in ``channel``, or a private message to ``dst``.
 
     :param removes: whether to remove it from the saved posts instead, with its reminder.
-    :param number: that of the saved item to remove. Messages to erased people can have the same ``seq``.
+    :param number: the number of the saved item to remove. It is needed only if several saved messages to
+        erased people have the same ``seq``.
     """
 
     user: Annotated[str, USER]
@@ -125,7 +126,7 @@ class RemindOfPost(Write[Scheduled]):
 
 
 def _check_weekdays(request: SchedulePost | ReschedulePost, fields: Fields) -> None:
-    """Refuse days that lack a time or its zone, or that come with a false ``weekly``."""
+    """Refuse ``weekdays`` if the request lacks ``at`` or ``time_zone``, or if it sets ``weekly`` to false."""
     if not request.weekdays:
         return
     if request.at is None:
@@ -211,8 +212,8 @@ class ReschedulePost(Write[Noted]):
     A stopped post resumes, unless its time is past.
 
     :param time_zone: is needed with ``at``, if the post is weekly.
-    :param weekdays: as in ``schedule``, and needs ``at``. Without it, a post with several days keeps them, and a
-        post with one day moves to the day of ``at``.
+    :param weekdays: as in ``schedule``, and needs ``at``. Without ``weekdays``, a post with several days
+        keeps them, and a post with one day moves to the day of ``at``.
     """
 
     user: Annotated[str, USER]

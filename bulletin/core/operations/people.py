@@ -272,7 +272,10 @@ class ResetPassword(LinkLogin):
 
 
 SETUP_REMOVALS_MAX: Final = 1000
-"""Bounds the work of the setup, which is one command."""
+"""The maximum number of accounts that a setup removes.
+
+It is bounded, because the setup is a single command.
+"""
 
 
 def _flag(names: str) -> Field:
@@ -288,10 +291,10 @@ class SetUp(LinkLogin):
     :param channel_policy: the public channels that members may create, or empty to leave that as it is.
     :param purpose: like the next fields, the value of a setting. An omitted one stays as it is.
     :param announcements: whether ``channel`` is only for announcements.
-    :param joining: also makes ``channel`` one for everybody.
+    :param joining: whether people join public channels. Everybody then stays in ``channel``.
     :param revokes_webhooks: whether all existing webhooks and legacy tokens are revoked.
     :param removed_accounts: how many of the accounts and bots that ``check_link`` counts are removed, oldest
-        first. The founder's stay. Only a board without an administrator removes any.
+        first. The founder's own account and bots stay. Only a board without an administrator removes any.
     """
 
     board_name: Annotated[str, Field("nome board_name", RULES[BOARD_NAME].values.check)]

@@ -113,7 +113,8 @@ class People(Reply):
     :param claimed: for administrators, those whom it identifies by another name than their user name.
     :param sso_only: for administrators, those who have no usable password despite ``has_password``.
     :param guest_channels: for administrators who ask about one guest, the channels that the guest can read.
-        Once ``joining`` has been on, a member's entry has the channels that they would keep as a guest.
+        If they ask about a member, and ``joining`` has ever been on, these are the channels that the member
+        would keep as a guest.
     """
 
     people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]

@@ -54,7 +54,7 @@ class SetProfile(Write[Noted]):
     :param time_zone: an IANA name, with which others see the user's local time.
     :param away_until: when an absence ends, in seconds since the epoch. Notifications pause until then.
     :param photo: the id of the user's own upload, a square JPEG of up to 48 KiB. The previous photo is deleted.
-    :param removed: the names of the fields to clear. The note ends with the absence.
+    :param removed: the names of the fields to clear. Clearing ``away_until`` also clears ``away_note``.
     """
 
     user: Annotated[str, OPTIONAL_USER]

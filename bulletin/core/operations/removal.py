@@ -40,7 +40,7 @@ class RemovalPreview(Reply):
     :param more: whether a list was truncated.
     :param bots: the bots that would stop.
     :param ownerless_channels: the private channels outside spaces that would lose their last owner.
-    :param ownerless_spaces: the titles or names of the spaces that would.
+    :param ownerless_spaces: the titles or names of the spaces that would lose their last owner.
     """
 
     webhooks: Annotated[tuple[Webhook, ...], objects_field("webhooks", Webhook)]

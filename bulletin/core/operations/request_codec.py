@@ -78,7 +78,7 @@ class DecodedRequest:
     :param request: the request, or the refusal if it is invalid.
     :param token: the sender's authentication token, or None.
     :param is_for_leader: whether the sender has asked the broker to choose the leader. The leader doesn't
-        delay such a write for a group commit, because the sender has done that if it pays.
+        delay such a write for a group commit, because the sender has already delayed it if that was useful.
     """
 
     header: Header
@@ -152,7 +152,11 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
 
 
 def _refuse_misplaced_field(request: Write, fields: dict[str, Any]) -> Refusal | None:
-    """Refuse the unknown fields that a post can't ignore, since it would show too early or with a name."""
+    """Refuse a post with ``at`` or ``anonymous``, if its operation doesn't have that field.
+
+    Other unknown fields are ignored. Ignoring these would publish the post too early, or under its author's
+    name.
+    """
     if request.operation.result is not Posted:
         return None
     for name in ("quando", "at"):

@@ -1,7 +1,8 @@
 """The keys in the reply of ``settings`` that the server computes, each annotated with its English name.
 
-The reply also has the stored settings that their `Reader` allows, which need no entry here.
-A key with a setting's name takes that setting's place, and has its English name.
+The reply also has the stored settings that their `Reader` allows, which need no entry here. If a key here has
+the name of a setting, the computed value replaces the stored one, and the key uses that setting's English
+name.
 """
 
 from typing import Annotated, Any, NotRequired, TypedDict, get_args, get_origin
@@ -38,14 +39,17 @@ class LoggedAction(TypedDict):
     qual: str
     valor: str | float | bool | None
     space_title: NotRequired[str]
-    """The entry is about a whole space, whose first channel is ``canal``."""
+    """Present if the entry is about a whole space, whose first channel is ``canal``."""
     channel_title: NotRequired[str]
-    """The entry is about one channel of a space, whose title is ``in_space``."""
+    """Present if the entry is about one channel of a space. ``in_space`` is then the space's title."""
     in_space: NotRequired[str]
 
 
 class ChannelSettings(TypedDict, total=False):
-    """The reply for a channel. An event omits what the user may do there."""
+    """The reply for a channel.
+
+    A ``channel`` event has the same keys, except those for the user's permissions.
+    """
 
     fixados: Annotated[list[int], "pins"]
     total_membros: Annotated[int, "member_count"]
@@ -60,7 +64,7 @@ class ChannelSettings(TypedDict, total=False):
 
 
 class AccountSettings(TypedDict, total=False):
-    """The reply without a channel. An event has only the board's stored settings."""
+    """The reply to a request without a channel. A ``board`` event has only the board's stored settings."""
 
     senha: bool
     administrador: bool
@@ -84,7 +88,7 @@ class AccountSettings(TypedDict, total=False):
     autores_bloqueados: Annotated[list[str], "blocked_authors"]
     """The blocked people, with their bots."""
     ganchos_bloqueados: Annotated[list[tuple[str, str]], "blocked_webhooks"]
-    """The channel and the name of each of their webhooks."""
+    """The channel and the name of each webhook of the blocked people."""
     em_sossego: Annotated[bool, "is_quiet"]
     push: bool
     ficha: dict[str, OwnLogin]
@@ -94,7 +98,7 @@ class AccountSettings(TypedDict, total=False):
     canais: Annotated[dict[str, int], "restricted_channels"]
     """The last post of each channel whose posts are not published."""
     aderidos: Annotated[list[str], "joined_channels"]
-    """The public channels in which the user has a role. It is present only if the user chooses channels."""
+    """The public channels in which the user has a role. Present only if the user has to join channels."""
     para_todos: list[str]
     novos: Annotated[list[str], "new_channels"]
     fios_moderados: Annotated[list[str], "moderated_threads"]

@@ -188,7 +188,8 @@ class AddSpaceChannel(Write[SpaceChannelAdded]):
 class SetRoles(Write[RolesChanged]):
     """A request to change up to 500 roles in a space, all or none, apart from those ``left_out``.
 
-    A channel that is in no space takes ``members``, who keep any higher role.
+    ``space`` may also be a channel that is in no space. Then only ``members`` is allowed, and those who
+    already have a higher role keep it.
 
     :param adopts: whether the user, an administrator, is recorded as the space's creator.
     :param resets: whether to remove the mutes, retention limits and non-owners' webhooks instead.

@@ -102,7 +102,10 @@ class Tariff(Enum):
 
 
 Reply_co = TypeVar("Reply_co", bound=Reply, default=Reply, covariant=True)
-"""The class of a request's reply. It is declared, since mypy would infer that it is invariant."""
+"""The class of a request's reply.
+
+With a type parameter instead of this `TypeVar`, mypy would infer invariance.
+"""
 
 
 class BaseRequest(Generic[Reply_co]):
@@ -164,7 +167,10 @@ class Write(BaseRequest[Reply_co]):
         return ()
 
     def is_from_forge(self) -> bool:
-        """Return whether it reports a code forge's event, for which the rate limit allows a larger burst."""
+        """Return whether it reports an event of a code forge, such as GitHub.
+
+        Those may come in larger bursts.
+        """
         return False
 
     def is_careful(self) -> bool:

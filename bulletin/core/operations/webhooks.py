@@ -126,7 +126,8 @@ class PublishByWebhook(Write[Posted]):
     Its token must be the webhook's key, or a login token that an earlier version put into a webhook URL. No
     other operation accepts these two kinds of token.
 
-    :param from_forge: whether it reports a code forge's event. The rate limit allows those a larger burst.
+    :param from_forge: whether it reports an event of a code forge, such as GitHub. The rate limit allows a
+        larger burst of such posts.
     """
 
     user: Annotated[str, USER]

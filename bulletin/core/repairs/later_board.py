@@ -52,7 +52,8 @@ class LaterBoard:
 
     :param time: when the board last recorded anything, in seconds since the epoch, or 0.
     :param streams: the users and channels, by name.
-    :param settings: lacks the settings that are declared with `Merge.BACKUP`, which are the bulky ones.
+    :param settings: lacks the settings that are declared with `Merge.BACKUP`, which include the bulky ones.
+        Of those, it has only `_CONSULTED`.
     """
 
     level: int

@@ -64,7 +64,7 @@ class MergeReport:
         self.names: Final[defaultdict[Kept, set[str]]] = defaultdict(set)
         self.lost_all_administrators = False
         self.lost_posts = self.lost_accounts = 0
-        """How many of these the later board has added since the backup."""
+        """How many posts and accounts the later board has added since the backup. The restore loses them."""
         self.readmitted: Final[dict[str, list[str]]] = {}
         """For each channel that is brought back, the people who get a role again that they have lost."""
         self.reopened: Final[list[str]] = []
@@ -81,7 +81,8 @@ class MergeReport:
         rule = settings.RULES[setting]
         kind = _KIND_OF_SETTING.get(setting, Kept.SETTINGS if rule.is_settable else None)
         if kind is None or (kind in (Kept.LOGINS, Kept.LINKS) and merged is not None):
-            return  # In the second case, a login was only renewed, or a link used.
+            # A login or a link that still has a value was only renewed or used, which is not worth reporting.
+            return
         if kind is Kept.SETTINGS:
             self.add(kind, setting)
         elif kind is Kept.BLOCKS:

@@ -33,7 +33,10 @@ class UnknownName(Exception):
 
 @value
 class BroughtBack:
-    """The people and channels that the operator wants as the backup has them."""
+    """The people and channels that the operator has named with ``--bring-back``.
+
+    They return as the backup has them, without the later board's restrictions.
+    """
 
     people: frozenset[str]
     channels: frozenset[str]
@@ -69,7 +72,10 @@ def _find_channel(board: BoardState, name: str) -> str:
 
 
 class MergeScope:
-    """Relates the backup's people and channels to the later board's. Create it before the merge changes any."""
+    """Relates the backup's people and channels to the later board's.
+
+    Create it before the merge changes the backup.
+    """
 
     def __init__(self, board: BoardState, later: LaterBoard, brought_back: BroughtBack) -> None:
         self._board, self._later = board, later
@@ -98,7 +104,7 @@ class MergeScope:
             for channel in settings.trash.covered_by(name)
             if not (settings.groups.is_group(channel) or settings.trash.is_deleting(channel))
         )
-        """The deleted channels, and those that have changed their space. They return into the trash.
+        """The deleted channels, and those that have changed their space. The restore puts them into the trash.
 
         They keep the backup's roster, because a later one says nothing about who may read the old posts.
         """
@@ -123,11 +129,12 @@ class MergeScope:
         rule = RULES[setting]
         channel = subject if rule.of_channel else which if rule.key is Key.CHANNEL else ""
         if setting == JOIN_LINK and channel in self.brought_back.channels:
-            return self.is_shared(channel)  # An ended link would admit people whom the operator didn't name.
+            # Join links are merged even here. A revoked one would admit people whom the operator didn't name.
+            return self.is_shared(channel)
         if channel and not self.compares_channel(channel):
             return False
         people = _people_in(rule, subject, which, values)
-        # What others have stored about a person, such as a block, is theirs, and is not brought back.
+        # Bringing a person back doesn't affect what other users have stored about them, such as a block.
         holders = [subject] if rule.of_user else people
         return all(map(self.is_shared, people)) and self.brought_back.people.isdisjoint(holders)
 
@@ -173,7 +180,10 @@ class MergeScope:
         return has_lost_all_posts and not self._have_posts_expired(channel)
 
     def _have_posts_expired(self, channel: str) -> bool:
-        """Return whether a retention limit explains why a channel's posts are gone. It may be lifted by now."""
+        """Return whether a retention limit explains why a channel's posts are gone.
+
+        The limit may be lifted by now.
+        """
         later = self._later
         limits = retention_limits(later.settings, later.streams[channel], inf)
         actions = {each.action for name in (channel, "") for each in self._later_entries[name]}

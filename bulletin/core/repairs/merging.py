@@ -87,7 +87,7 @@ def merge_later_board(
     :param board: the backup's state. The changes are appended to its ``rows``.
     :param random_verifier: returns a password verifier that no password matches.
     """
-    # An older level may be unable to store what the later board has, such as guests.
+    # The backup's level may be too low to store what the later board has, such as guests.
     raise_level(board, board.begin_repair(time), later.level)
     return _Merger(board, later, brought_back, posts, time).run(random_verifier)
 
@@ -173,7 +173,10 @@ class _Merger:
     # People
 
     def _reserve_removed_names(self) -> None:
-        """Register those who joined after the backup and were removed, or they could join again as before."""
+        """Register the users who joined after the backup and were then removed.
+
+        Otherwise their names would be free, and they could join again under them.
+        """
         position = position_of(self._board.applied_state().applied, 1)
         for user in sorted(self._later.settings.get_all(BANNED)):
             if user in self._later.streams and user not in self._board.streams.by_name:
@@ -200,8 +203,9 @@ class _Merger:
     def _end_memberships_of_new_guests(self) -> None:
         """Take those who have become guests out of the public channels that they had joined as members.
 
-        Merging the roles is not enough, since it skips the channels that are deleted or brought back.
-        This needs the guests and the channels' kinds as the backup has them.
+        Merging the roles is not enough, since it skips the channels that are deleted or brought back. This
+        step must run before the settings are merged, because it reads who is a guest in the backup, and which
+        channels are public there.
         """
         settings, later = self._settings, self._later.settings
         new_guests = later.by_subject(GUEST).keys() - settings.by_subject(GUEST).keys()
@@ -269,7 +273,8 @@ class _Merger:
             enforce_in_channel(self._board, self._actor, roster)
         for creator in sorted(filter(None, settings.spaces.links_by_creator.keys())):
             revoke_unauthorized_links(settings, creator)
-        # A channel that is brought back has the backup's webhooks, but must not readmit these people.
+        # A channel that is brought back has the backup's webhooks. Those of removed users and guests would
+        # let their creators post again, so they stay only if the later board has them too.
         for user in sorted(
             {*settings.get_all(BANNED), *settings.guests.names} - self._scope.brought_back.people
         ):
@@ -280,7 +285,11 @@ class _Merger:
     # Channels
 
     def _fill_trash(self) -> None:
-        """Put channels into the trash. This needs their kinds as the backup has them, before the merge."""
+        """Put into the trash the displaced channels, and those that are in either board's trash.
+
+        This step must run before the settings are merged, because it reads which channels are private or
+        archived in the backup.
+        """
         settings, later, scope = self._settings, self._later.settings, self._scope
         for channel in sorted(scope.displaced):
             for setting in WEBHOOK, JOIN_LINK:
@@ -304,7 +313,10 @@ class _Merger:
                 self._trash(channel, marks[-1]._replace(by_administrator=by_administrator))
 
     def _trash(self, channel: str, mark: Trashed) -> None:
-        """Trash a channel so that it is private or archived after its restoration if either board has it so."""
+        """Put a channel into the trash.
+
+        It will come out private, or archived, if it is so in either board.
+        """
         settings = self._settings
         private, archived = zip(
             _kind_of(settings, channel), _kind_of(self._later.settings, channel), strict=True
@@ -370,7 +382,8 @@ class _Merger:
     def _close_polls(self) -> None:
         """Close and lock the polls that the later board has closed or locked.
 
-        After an earlier restore, a post's number may mean another poll there. Closing that one loses nothing.
+        If the later board was itself restored, the same post number may mean different polls in the two
+        boards. The backup's poll is then closed needlessly, but no vote is lost.
         """
         settings, later = self._settings, self._later.settings
         for post in sorted(later.by_subject(POLL_CLOSED)):

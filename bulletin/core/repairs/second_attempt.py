@@ -1,10 +1,11 @@
-"""Finds the later board when a restore follows one of an older backup.
+"""Builds the later board for a restore that follows the restore of an older backup.
 
-For example, an operator restores Monday's backup on Friday, and then prefers Thursday's. The *first attempt* is
-the board that was made from Monday's. It lacks the roles and passwords of Tuesday, although nobody has revoked
-them, and it can't know that a post of Tuesday was deleted on Friday. So Thursday's backup is compared with the
-*original* board, which the first restore has moved aside. The first attempt adds only what was done on it.
-So does each further attempt, if the operator has tried several older backups.
+For example, an operator restores Monday's backup on Friday, and then prefers Thursday's. The *first attempt*
+is the board that was made from Monday's. It lacks the roles and passwords of Tuesday, although nobody has
+revoked them, and it can't know that a post of Tuesday was deleted on Friday. So Thursday's backup is compared
+with the *original* board, which the first restore has moved aside. From the first attempt, only the
+restrictions that people made on it are added. The same holds for each further attempt, if the operator has
+tried several older backups.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -47,7 +48,10 @@ from bulletin.core.board.settings import (
 from bulletin.core.repairs.later_board import ChangedPost, LaterBoard, rows_of
 
 LOCKED_SUFFIX: Final = b"locked by restore"
-"""Ends the verifier with which a restore locks an account. That tells it from a password that was set later."""
+"""The suffix of the password verifier with which a restore locks an account.
+
+It distinguishes a locked account from one whose password was set after the restore.
+"""
 
 _CHANGED_BY_ACTION: Final[Mapping[str, tuple[AnySetting, ...]]] = {
     BOT: (TOKEN,),
@@ -57,7 +61,10 @@ _CHANGED_BY_ACTION: Final[Mapping[str, tuple[AnySetting, ...]]] = {
     ROLE: (ROLE, BARRED),
     ROSTER_CHANGED: (ROLE, BARRED),
 }
-"""Any other action of the audit log changes only the setting that has its name."""
+"""The settings that an action of the audit log may change.
+
+Any other action changes only the setting of its name.
+"""
 
 _MARKS: Final = frozenset({ERASED, TRASHED})
 """These are declared with `Merge.BY_STEP`, and restrict if either board has them."""
@@ -69,7 +76,8 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
     :param forked_at: when the attempt's backup was made. Up to then, both boards have the same history.
     """
     settings, later = BoardSettings(rows_of(original.settings), []), attempt.settings
-    # The audit log tells the values that somebody has changed from those that the older backup merely lacked.
+    # A value may differ because somebody changed it on the attempt, or because the older backup lacked it.
+    # Only a change leaves an entry in the audit log.
     entries = [each for each in later.get_all(AUDIT_LOG).values() if each.time > forked_at]
     addresses = {address for entry in entries for address in _changed_by(entry, settings, later)}
     locked = _changed_passwords(original, attempt)
@@ -86,7 +94,8 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
     for channel in sorted({each.channel for each in entries if each.action == REMOVED}):
         settings.set(REMOVED, channel, "", True)  # The attempt lacks this mark if the name is in use again.
     for user in sorted(locked):
-        settings.set(PASSWORD, user, "", b"changed")  # It differs from the backup's, whichever that is.
+        # This differs from every real verifier, so the merge locks the account.
+        settings.set(PASSWORD, user, "", b"changed")
     for user in sorted(settings.by_subject(TOKEN)):
         for id_, token in sorted(settings.get_all(TOKEN, user).items()):
             # The attempt has inherited the older logins, so it lacks one of them only if that has ended.

@@ -56,9 +56,9 @@ def trusted_time(clock: CorrectedClock, settings: BoardSettings, now: Instant) -
 
 
 def settled_time(clock: CorrectedClock, settings: BoardSettings, now: Instant) -> float | None:
-    """Like `trusted_time`, but also None during the grace after a gap.
+    """Like `trusted_time`, but also None during the grace that follows a gap in the record of the date.
 
-    The trash, kept reports and the operator's periods use it.
+    Emptying the trash, removing kept reports and enforcing the operator's expiry periods all use this time.
     """
     time = trusted_time(clock, settings, now)
     return None if time is None or remaining_grace(settings, time) else time

@@ -24,7 +24,7 @@ _TELLING_CODES: Final = Code.USER_REMOVED, Code.ID_REUSED
 """These would tell a stranger about names. A refused request uses up its id only if no similar name exists."""
 
 _DESCRIBING_A_CHANNEL: Final = Code.FORBIDDEN, Code.NAME_IN_USE, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_POST
-"""Which of these refuses a request, and why, depends on a channel's state, such as being in the trash."""
+"""A refusal with one of these codes can reveal a channel's state, such as being in the trash."""
 
 _NAMING_A_SPACE: Final = (
     Reason.ROLE_OF_SPACE,
@@ -99,7 +99,8 @@ def _without_channel_state(settings: BoardSettings, request: Request, refusal: R
     if any(request.user not in settings.roles.stored_roles_in(name) for name in named):
         return Refusal(Code.FORBIDDEN, definite=refusal.definite)
     if not named and refusal.reason in (Reason.IN_TRASH, Reason.BEING_DELETED):
-        return attrs.evolve(refusal, reason=None)  # The guest has guessed a title.
+        # The guest has guessed a hidden channel's title, and must not learn that channel's state.
+        return attrs.evolve(refusal, reason=None)
     return None
 
 

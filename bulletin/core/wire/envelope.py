@@ -28,7 +28,10 @@ UNREADABLE_OPERATION: Final = "error"
 """The operation name in a reply if the request's name is unreadable or unsafe to echo."""
 
 LEADER_MARK: Final = b"\xa8agrupado\xc3"
-"""The MessagePack of ``agrupado: true``, by which a broker passes a request to the leader without decoding it."""
+"""The MessagePack encoding of ``agrupado: true``, which marks a request for the leader.
+
+A broker searches a request for these bytes, so that it needn't decode the request.
+"""
 
 NAMES_HEADER: Final = "Bulletin-Names"
 WIRE_NAMES: Final = "wire"

@@ -27,7 +27,10 @@ Fields = Mapping[str, Any]
 _REQUIRED: Final = object()
 
 ADDED_NAMES: Final[dict[str, str]] = {}
-"""The English names that only HTTP and Python know, by wire name. They apply to that name in every reply."""
+"""The English names that only HTTP and Python know, by wire name.
+
+Each applies in every reply with that field.
+"""
 
 
 def add_english_name(name: str, english: str) -> None:

@@ -91,7 +91,10 @@ class TrafficHandover:
 
 @value
 class UsersOnline:
-    """The users who have just announced themselves, on a board that doesn't publish that."""
+    """Tells the other servers which users have just said that they are online.
+
+    It is for a board that doesn't publish who is online.
+    """
 
     users: list[str]
 

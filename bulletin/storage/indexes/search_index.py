@@ -272,7 +272,9 @@ class SearchIndex:
     def find_among(
         self, keys: Iterable[int], fts_query: str, before: int, period: tuple[float, float] | None
     ) -> Iterator[int]:
-        """Like `find`, but yield only keys, and only from among these. The cost doesn't grow with the board.
+        """Like `find`, but search only the posts with these ``keys``, and yield only their keys.
+
+        The cost doesn't grow with the board.
 
         :param fts_query: a cheap expression, since it runs once for each key. An empty one matches all posts.
         :raises IndexUnusable: the index is damaged.

@@ -32,7 +32,10 @@ class StoredPosts:
         return next((post for _, post in read_posts(self._tables, [post_key(number, seq)])), None)
 
     def written_by(self, users: frozenset[str]) -> Iterator[tuple[str, int]]:
-        """Scan all posts. The later board can't name them, because it lacks those of its deleted channels."""
+        """Find these users' posts by scanning the whole backup.
+
+        The later board can't list them, because it lacks the posts of the channels that it has deleted.
+        """
         streams = [*read_streams(self._tables)] if users else []
         for stream in (each for each in streams if each.kind is not StreamKind.FILE):
             keys = post_key(stream.number, 0), post_key(stream.number, SEQ_MAX)

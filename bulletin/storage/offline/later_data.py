@@ -47,7 +47,8 @@ class LaterData:
     :param has_damaged_log: whether the end of the server's log is unreadable.
     :param backup_time: when the backup was made, in seconds since the epoch, or 0 if it doesn't say.
     :param has_skipped_backup: whether the board stems from an older backup, and so lacks part of this one.
-    :param first_attempt: the directory of such a board, if this is the data that it has replaced; see
+    :param first_attempt: if the current board stems from an older backup, its directory. ``directory`` then
+        has the original board, which that earlier restore moved aside; see
         :mod:`bulletin.core.repairs.second_attempt`.
     """
 
@@ -116,7 +117,8 @@ def _find_candidates(
 ) -> list[_Candidate]:  # fmt: skip
     """Return the servers whose data may be later than the backup with this history and provenance.
 
-    :param is_retired: whether they were moved aside. Such a server counts even if it ends with the backup.
+    :param is_retired: whether they were moved aside. Such a server counts even if its log ends exactly where
+        the backup does.
     """
     candidates = []
     for directory in directories:
@@ -157,7 +159,9 @@ def _read_newest(
         directory, later = candidate.directory, None
         with _noting_failure(directory, unreadable), open_offline_data(directory) as server:
             later = _read_unless_forked(directory, server, history)
-        gc.collect()  # A board's indexes refer to each other, and another board is loaded next.
+        # Another board is loaded next. This one's indexes refer to each other, so only a collection frees
+        # them.
+        gc.collect()
         if later is not None:
             return candidate, later
     return None

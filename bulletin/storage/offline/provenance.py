@@ -27,7 +27,9 @@ def are_related(one: bytes, other: bytes) -> bool:
 
 @attrs.frozen
 class Provenance:
-    """Times are in nanoseconds since the epoch, or 0 if they were not recorded, as by earlier versions.
+    """Where a board's data comes from.
+
+    Times are in nanoseconds since the epoch. They are 0 if they were not recorded, as by earlier versions.
 
     :param origin: the cluster id before the first recovery.
     :param recovered: the time of the latest recovery.
@@ -47,14 +49,15 @@ class Provenance:
     def shared_until(self, cluster: bytes, backup: Provenance) -> int:
         """Return the time up to which this recovered board has the same history as a backup.
 
-        That is before the backup was made if this board stems from an older one.
+        If this board was restored from an older backup, the result is earlier than the time of ``backup``.
 
         :param cluster: the backup's cluster id.
         """
         theirs = {**backup.inherited, cluster: backup.backed_up}
         shared = (min(time, theirs[each]) for each, time in self.inherited.items() if each in theirs)
-        # Earlier versions recorded no predecessors. Their board is older than all that are listed, or is a
-        # recovery that was abandoned.
+        # The two may list no common predecessor, because earlier versions recorded none. A board of such a
+        # version is older than all listed predecessors, or is a recovery that was abandoned. So the default
+        # is the earliest known time.
         return max(shared, default=min([backup.backed_up, *self.inherited.values()]))
 
 

@@ -56,7 +56,7 @@ class Repairs:
     :param cut: the commands to drop, if the first of them really fails.
     :param drop_rows: the names of unreadable rows, or of the settings that they belong to.
     :param later: the board that a restore replaces, whose restrictions stay.
-    :param bring_back: the people, channels and spaces that are exempt from those.
+    :param bring_back: the people, channels and spaces that are exempt from those restrictions.
     """
 
     cut: Cut | None = None
@@ -122,14 +122,16 @@ def replay_and_repair(
         )
         _finish(tables, board, now)
         del board
-        gc.collect()  # Its indexes refer to each other, and a large board must not be in memory twice.
+        # A large board must not be in memory twice. Its indexes refer to each other, so only a collection
+        # frees them.
+        gc.collect()
         load_state_machine(tables)
     return names, kept
 
 
 def _finish(tables: apsw.Connection, board: StateMachine, now: float) -> None:
     """Make the changes that every recovery makes, and write all changes to the tables."""
-    # The operator may be after something that has just expired.
+    # The operator may be recovering something that has just expired, so it must not be deleted again at once.
     if board.settings.by_subject(TRASHED) or has_period(board.settings):
         restart_grace(board.settings, now)
     stop_restored_posts(board.settings)

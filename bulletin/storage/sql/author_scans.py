@@ -80,7 +80,7 @@ def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator
 
 
 def first_since(tables: apsw.Connection, number: int, seqs: range, time: float) -> int:
-    """Return the first of a stream's ``seqs`` that was received at ``time`` or later, or else their end."""
+    """Return the first of a stream's ``seqs`` that was received at ``time`` or later, or else ``seqs.stop``."""
 
     def is_recent(seq: int) -> bool:
         return any(post.received >= time for _, post in read_posts(tables, [post_key(number, seq)]))

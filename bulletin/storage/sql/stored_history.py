@@ -45,7 +45,10 @@ def read_server_history(tables: apsw.Connection, unapplied: Sequence[Entry] = ()
 def history_after(
     tables: apsw.Connection, unapplied: Sequence[Entry], board: BoardState, rows: Iterable[Row]
 ) -> History:
-    """Like `read_server_history`, for a caller that has applied the entries to ``board``, which gave ``rows``."""
+    """Like `read_server_history`, for a caller that has already applied the entries that the tables lack.
+
+    ``board`` is the state after those entries, and ``rows`` are the rows that they produced.
+    """
     applied = read_history(tables, last_entry(tables)[0])
     if not unapplied:
         return applied

@@ -78,7 +78,10 @@ def guests_in(settings: BoardSettings, channel: str) -> list[str]:
 
 
 def may_open_channels(settings: BoardSettings, actor: Actor) -> bool:
-    """Return whether a user may turn a closed channel into a public one, which shows a guest every member."""
+    """Return whether a user may make a private channel public, or restore a public one from the trash.
+
+    A guest may not, because a public channel would show them every member of the board.
+    """
     is_guest = actor.auth is AuthMethod.TOKEN and actor.user in settings.guests.names
     return not is_guest or actor.revision < Gate.GUESTS_OPEN_NOTHING
 

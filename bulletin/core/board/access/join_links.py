@@ -103,13 +103,14 @@ def pass_on_links(
     *,
     of_others: bool = False,
 ) -> None:
-    """Give the actor's links to an heir, if these changes of roles take the actor off the space's staff.
+    """Pass the actor's join links to an owner (`heir_of`), if these changes take the actor off the staff.
 
-    :param of_others: whether that also holds for everybody else whom the changes take off the staff.
+    :param of_others: whether to also pass on the links of everybody else whom the changes take off the
+        space's staff.
     """
     leaving = {user for user, role in changes.items() if role not in (OWNER, MODERATOR)}
     for link in join_links(settings, space):
-        # An ended guest's link no longer works, and an heir would revive it.
+        # A link stops working when its creator's access as a guest ends. Passing it on would revive it.
         may_pass = link.creator == actor.user or (
             of_others and not settings.guests.has_ended(link.creator, actor.time)
         )
@@ -136,7 +137,7 @@ def revoke_unauthorized_links(settings: BoardSettings, creator: str) -> None:
 
 
 def spaces_with_known_links(settings: BoardSettings, user: str) -> set[str]:
-    """Return the spaces that a user is in, or was removed from. The user may know their links."""
+    """Return the spaces that a user is in, or was removed from. The user may know those spaces' links."""
     rosters = (*settings.roles.rosters[user], *settings.spaces.barring[user])
     return set(filter(settings.spaces.is_space, rosters))
 
@@ -144,8 +145,9 @@ def spaces_with_known_links(settings: BoardSettings, user: str) -> set[str]:
 def revoke_suspended_links(settings: BoardSettings, actor: Actor, user: str) -> None:
     """Revoke the links of a departing user's archived or trashed spaces.
 
-    A client replaces the links that work now. It can't replace these, and they would let the user return
-    under another name as soon as their space is active again.
+    The client that removes a user replaces the links of active spaces, but it can't replace those of an
+    archived or trashed one. As soon as that space is active again, they would let the user return under
+    another name.
     """
     if actor.revision < Gate.REMOVAL_ENDS_SUSPENDED_LINKS:
         return

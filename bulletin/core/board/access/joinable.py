@@ -1,8 +1,9 @@
 """The membership of public channels, on a board where people join their channels.
 
 A public channel is *joinable* while `JOINING` is on, the board is invite-only, and the channel is not
-`FOR_EVERYBODY`. Its members are those with a role. Joining gives no access, since everybody can read and post
-there. It decides what is unread, and whom ``@all`` reaches.
+`FOR_EVERYBODY`. Its members are those with a role, and the other people are *outside* it. Joining gives no
+access, since everybody but guests can read and post there anyway. Joining only decides which posts are
+unread, and whom ``@all`` reaches.
 
 No gate is needed, since no earlier level stores these settings.
 """
@@ -22,7 +23,10 @@ from bulletin.core.board.settings import (
 )
 
 _OVERRIDING_LEVELS = NOTIFY_ALL, NOTIFY_MENTIONS
-"""A user who chose one of these is never outside. Otherwise switching joining on would end their pushes."""
+"""A user who chose one of these notification levels for a channel is in that channel, even without a role.
+
+Otherwise turning `JOINING` on would end the notifications that they asked for.
+"""
 
 
 def is_outside(settings: BoardSettings, user: str, channel: str) -> bool:
@@ -62,15 +66,18 @@ def needs_no_approval(settings: BoardSettings, actor: Actor, channel: str, users
 
 
 def is_own_join(settings: BoardSettings, actor: Actor, channel: str, users: Collection[str]) -> bool:
-    """Return whether the actor only joins a channel, which is neither audited nor a matter of the contact rule."""
+    """Return whether the actor adds only themselves to a joinable channel.
+
+    Such a change is not audited, and the rule for who may write privately doesn't apply to it.
+    """
     return set(users) == {actor.user} and needs_no_approval(settings, actor, channel, users)
 
 
 def self_service_memberships(settings: BoardSettings, user: str) -> list[str]:
     """Return the public channels that a user may have joined without any owner's approval.
 
-    These must end when the user becomes a guest, for whom a role means access. Channels in the trash count,
-    since they can be restored.
+    These memberships must end when the user becomes a guest, because a guest may read every channel in which
+    they have a role. Channels in the trash count, since they can be restored.
     """
     if not settings.get(JOINING_USED):
         return []

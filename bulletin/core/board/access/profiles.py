@@ -1,4 +1,4 @@
-"""Whether a board has profiles, and what it shows of one. A guest's `Sight` decides whose they see."""
+"""Whether a board has profiles, and what it shows of one. `Sight` decides whose profiles a guest sees."""
 
 from typing import Final
 
@@ -10,7 +10,10 @@ EMPTY_PROFILE: Final = StoredProfile()
 
 
 def has_profiles(settings: BoardSettings) -> bool:
-    """Return whether people can write and see profiles. Strangers never do, and pupils not by default."""
+    """Return whether people can write and see profiles.
+
+    Only an invite-only board can have profiles. Unless `PROFILES` is set, only a team's board has them.
+    """
     if settings.policy != INVITE_ONLY:
         return False
     switch = settings.get(PROFILES)
@@ -18,7 +21,10 @@ def has_profiles(settings: BoardSettings) -> bool:
 
 
 def current_profile(settings: BoardSettings, user: str, time: float) -> StoredProfile:
-    """Return a user's profile without a past absence. No job removes that from the stored value."""
+    """Return a user's profile, without the absence if it has ended.
+
+    The stored value keeps an ended absence.
+    """
     profile = settings.get(PROFILE, user) or EMPTY_PROFILE
     return profile._replace(away_until=0.0, away_note="") if 0 < profile.away_until <= time else profile
 

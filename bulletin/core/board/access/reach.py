@@ -32,14 +32,18 @@ def reached_by_handle(settings: BoardSettings, handle: str, channel: str, time: 
 
 
 def mentioned_users(settings: BoardSettings, found: Mentions, channel: str, time: float) -> tuple[str, ...]:
-    """Return the sorted names that a post stores. If they are too many, the typed ones come first.
+    """Return the sorted names that a post stores as its mentions, including the people of its handles.
 
-    The author stays among a handle's people. Otherwise their absence would identify an anonymous one.
+    If there are more than `MENTIONS_MAX`, the users who are mentioned by name take precedence.
+
+    The author is not removed from a handle's people. In an anonymous post, the one missing name would reveal
+    who wrote it.
     """
     if not found.handles:
         return found.stored
     users = dict.fromkeys(found.stored)
-    checked = set(users)  # A text may have 200 handles with the same people.
+    # Each user is checked once, although a text may have 200 handles with the same people.
+    checked = set(users)
     for handle in found.handles:
         people = [user for user in settings.handles.people_in(handle) if user not in checked]
         checked.update(people)

@@ -110,7 +110,10 @@ def _check_privacy(board: BoardState, actor: Actor, change: SettingChange) -> No
 
 
 def guests_to_drop(settings: BoardSettings, actor: Actor, change: SettingChange) -> list[str]:
-    """Return the guests who lose a public channel when it becomes private. A guest who closes it stays."""
+    """Return the guests who lose a public channel when it becomes private.
+
+    A guest who makes that change stays.
+    """
     kept = {settings.bots.account_of(actor.user), *change.kept_guests}
     return [user for user in guests_in(settings, change.subject) if user not in kept]
 
@@ -121,7 +124,8 @@ def _finish_closing(board: BoardState, actor: Actor, change: SettingChange, prev
     settings, channel = board.settings, change.subject
     approve_if_teacher(settings, actor, channel)
     if actor.revision >= Gate.PRIVATE_DROPS_GUESTS:
-        # A guest's role only stood in for the access that every member had, and that the members now lose.
+        # In a public channel, a guest's role only gave them the access that all members of the board had.
+        # Those members now lose that access, so the guests lose it too.
         dropped = guests_to_drop(settings, actor, change)
         for guest in dropped:
             assign_role(board, actor, channel, guest, None)

@@ -23,7 +23,11 @@ RECORD_INTERVAL_SECONDS: Final = 3600.0
 
 GAP_SECONDS: Final = 4 * DAY
 GRACE_SECONDS: Final = 7 * DAY
-"""After more than `GAP_SECONDS` without a record, the trash, kept reports and periods wait this much running time."""
+"""How long some deletions pause after a *gap*, which is more than `GAP_SECONDS` without a record of the date.
+
+This *grace* applies to the trash, to kept reports, and to the operator's expiry periods. It counts only the
+time during which the board runs.
+"""
 
 DOUBTFUL_GAP_SECONDS: Final = 100 * DAY
 """A longer gap needs the operator's confirmation. Summer holidays are shorter."""
@@ -35,7 +39,7 @@ def is_date_doubtful(settings: BoardSettings, time: float) -> bool:
 
 
 def remaining_grace(settings: BoardSettings, time: float) -> float:
-    """Return for how many more seconds of running time the trash, kept reports and periods must wait."""
+    """Return how many seconds of the grace (`GRACE_SECONDS`) are left, or 0 if there is none."""
     stored = settings.get(TRUSTED_DATE)
     if stored is None:
         return 0.0
@@ -47,7 +51,10 @@ def remaining_grace(settings: BoardSettings, time: float) -> float:
 
 
 def restart_grace(settings: BoardSettings, time: float) -> None:
-    """Begin a whole grace. A recorded date stays, so that a wrong ``time`` is still noticed."""
+    """Restart the grace at its full length.
+
+    A recorded date stays, so that a wrong ``time`` is still noticed.
+    """
     stored = settings.get(TRUSTED_DATE)
     settings.set(TRUSTED_DATE, "", "", TrustedDate(stored.time if stored else time, GRACE_SECONDS))
 

@@ -100,7 +100,7 @@ def erase_at_once(
     """Take all steps of an erasure, however much they remove. This is for a board that is not running.
 
     :param names: the users, with their bots.
-    :param posts: the stream and the ``seq`` of each post that has one of these names.
+    :param posts: the stream and the ``seq`` of each post that was written under one of these names.
     """
     _lock_out(board, actor, names)
     delete_posts(board, actor, posts)
@@ -113,7 +113,10 @@ def erase_at_once(
 
 
 def _remove_values(board: BoardState, actor: Actor, names: AbstractSet[str], limit: int) -> bool:
-    """Remove up to ``limit`` settings, or else a batch of uploads. Return whether there were any."""
+    """Remove up to ``limit`` of these users' settings or, if none are left, a batch of their uploads.
+
+    Return whether there was anything to remove.
+    """
     settings = board.settings
     anonymize_entries(settings, names)
     anonymize_reporters(settings, names)

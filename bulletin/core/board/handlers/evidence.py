@@ -115,7 +115,8 @@ def permit_erasure(settings: BoardSettings, actor: Actor, names: AbstractSet[str
     index = settings.reports
     involved = [(each.stored.author, *each.accused.names) for each in index.kept.by_id.values()]
     if actor.revision >= Gate.OPEN_REPORTS_PREVENT_ERASURE or settings.get(EVIDENCE_DAYS) is not None:
-        # Perhaps nobody has read an open report yet, and the operator can't see those in moderators' queues.
+        # Open reports count as evidence too. Perhaps nobody has read one yet, and the operator can't see the
+        # reports in moderators' queues.
         involved += [
             (each.stored.reporter, each.stored.author, *each.accused.names) for each in index.by_id.values()
         ]

@@ -33,7 +33,8 @@ class HandleChange(Payload):
 def may_replace_people(settings: BoardSettings, user: str, auth: AuthMethod) -> bool:
     """Return whether a user may change who is in a handle.
 
-    Colleagues take turns on duty without an administrator, but pupils and strangers must not redirect a handle.
+    On a team's invite-only board, every member may, so that colleagues can take turns on duty. Elsewhere only
+    administrators may, because pupils or strangers could redirect the handle's mentions.
     """
     is_closed_team = settings.policy == INVITE_ONLY and settings.get(PURPOSE) == TEAM
     return (is_closed_team and auth is AuthMethod.TOKEN) or has_admin_rights(settings, user, auth)
@@ -61,7 +62,7 @@ def _check_change(board: BoardState, actor: Actor, handle: str, change: HandleCh
     for user in change.people or ():
         if code := person_error(board, user):
             raise Refusal(code, "membros")
-    # A full board must still let people swap their turns.
+    # Only growth needs room, so that a handle's people can still be replaced on a full board.
     if is_new or len(change.people or ()) > len(settings.handles.people_in(handle)):
         check_room(settings, actor, "membros")
 

@@ -26,16 +26,17 @@ def _remember_use(board: BoardState, _actor: Actor, change: SettingChange, _prev
 
 
 on_change(JOINING, ChangeRule(effect=_remember_use))
-# A switch to joining begins with these marks, and may be interrupted after it has enrolled people.
+# To turn joining on, the page first sets `FOR_EVERYBODY`, then gives people roles, and sets `JOINING` last.
+# If it is interrupted, those roles exist without `JOINING`. So the first step must already record the use.
 on_change(FOR_EVERYBODY, ChangeRule(effect=_remember_use))
 
 
 def finish_joining(board: BoardState, actor: Actor, channel: str, user: str) -> None:
-    """Start the news of a member who has just got a first role in a joinable channel."""
+    """Record where a user's unread posts begin, after they got their first role in a joinable channel."""
     settings = board.settings
     if is_outside_without_role(settings, user, channel):
         record_join(board, channel, user)
-    # Nobody else may unmute a channel for the user by adding them.
+    # Joining unmutes the channel, but being added by somebody else doesn't.
     if user == actor.user and settings.get(NOTIFY, user, channel) == NOTIFY_NONE:
         settings.discard(NOTIFY, user, channel)
 

@@ -341,7 +341,10 @@ def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
 
 
 def _forget_partners(board: BoardState, user: str, last: int) -> None:
-    """Remove a user's read positions among purged messages, because their keys name the other people."""
+    """Remove a user's read positions that point at purged private messages.
+
+    Each position's key is the other person's name, so it would still reveal who has written to the user.
+    """
     settings = board.settings
     for partner, seq in sorted(settings.get_all(READ_POSITION, user).items()):
         if seq <= last and board.has_inbox(partner):

@@ -1,4 +1,7 @@
-"""The command that changes a profile. Only its person writes one, and administrators may remove its fields."""
+"""The command that changes a profile.
+
+Users write only their own, but administrators may clear anybody's fields.
+"""
 
 from typing import Any, Final
 
@@ -57,7 +60,7 @@ def _check_change(board: BoardState, actor: Actor, command: Command, change: Pro
     if not board.has_user(user):
         raise Refusal(Code.NO_SUCH_USER, "qual")
     if not change.written():
-        return  # Removing always works.
+        return  # Fields can always be cleared, even by a muted user or on a board without profiles.
     if not has_profiles(settings):
         raise Refusal(Code.FORBIDDEN, "user", Reason.NO_PROFILES)
     if settings.bots.owner_of(user):

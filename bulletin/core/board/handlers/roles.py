@@ -41,7 +41,10 @@ def assign_role(board: BoardState, actor: Actor, channel: str, user: str, role: 
 
 
 def _reads_without_joining(settings: BoardSettings, user: str, channel: str) -> bool:
-    """Return whether a role gives a user no access, so that their bots can stay when they leave."""
+    """Return whether a user can read a joinable channel without a role.
+
+    Their bots then stay when they leave.
+    """
     return channel in settings.channels.joinable and user not in settings.guests.names
 
 
@@ -49,7 +52,7 @@ def finish_role_change(board: BoardState, actor: Actor, channel: str, user: str,
     """Update arrivals, bots and join links after a user's role was stored or removed."""
     settings = board.settings
     has_role = settings.roles.role_in(channel, user) is not None
-    # A user who has only chosen a notification level can leave too.
+    # A user without a role is in the channel if they have chosen to be notified there, and can leave too.
     if channel in settings.channels.joinable and not has_role and (had_role or user == actor.user):
         finish_leaving(settings, channel, user)
     if _reads_without_joining(settings, user, channel):

@@ -26,7 +26,7 @@ class SavedPost(Payload):
 
     :param inbox: whether the post is a private message.
     :param due: the time of a reminder. Its text is the command's, followed by the findings' ``copy``.
-    :param number: that of the saved item to remove, or 0 for whichever has this post.
+    :param number: the number of the saved item to remove, or 0 to find the item by its post alone.
     """
 
     inbox: bool

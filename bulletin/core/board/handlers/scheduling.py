@@ -91,7 +91,8 @@ def _check_sendable(board: BoardState, author: Actor, command: Command, post: Wa
 def _send(board: BoardState, author: Actor, command: Command, post: WaitingPost) -> Post:
     """Add a post that has passed `_check_sendable`.
 
-    Change all settings first: the feed ignores the rows of a command that begins with a post's.
+    Make all changes to settings before the post is added. If a command's first row is a channel's post, the
+    feed's journal ignores the command's other rows.
     """
     ordinary, extras = _as_ordinary(command, author.user, post)
     if post.stream == author.user:
@@ -194,7 +195,8 @@ class WaitingPostChange(Payload):
     """The payload of a command that edits a scheduled post. None, like an empty text, keeps a value.
 
     :param wall_time: `WaitingPost.weekly` for the time ``due``, or empty if the request has no time zone.
-    :param sets_days: whether the request has named the days of ``wall_time``. If not, several stored days stay.
+    :param sets_days: whether the request has named the days of ``wall_time``. If not, a post that repeats on
+        several days keeps those days.
     """
 
     number: int
@@ -212,9 +214,10 @@ def _resumed(post: WaitingPost, actor: Actor, due: float) -> WaitingPost:
 
 
 def _edited_text(old: WaitingPost, actor: Actor, text: str) -> str:
-    """Return the text that an edit leaves. A post's reminder keeps the line with its link, as its last."""
+    """Return the text that an edit leaves. The reminder of a saved post keeps its link as the last line."""
     link = old.text.rpartition("\n")[2]
-    has_link = old.about and _ENDS_WITH_LINK.search(link)  # Before the gate, an edit may have removed it.
+    # An edit before `Gate.REMINDERS_KEEP_LINKS` may have removed the link.
+    has_link = old.about and _ENDS_WITH_LINK.search(link)
     if not (text and has_link and actor.revision >= Gate.REMINDERS_KEEP_LINKS):
         return text or old.text
     return "\n".join([*(line for line in text.split("\n") if line != link), link])

@@ -37,7 +37,11 @@ from bulletin.core.errors import Code, Refusal
 
 
 def _is_expiry(actor: Actor, change: SettingChange) -> bool:
-    """Return whether the leader purges posts. No other change reaches an inbox or a whole group."""
+    """Return whether a change is the leader's purge of expired posts.
+
+    Only this change may name an inbox as its channel. It is also the only change to a group conversation,
+    apart from a member's leaving.
+    """
     return (
         change.setting == PURGED
         and actor.auth is AuthMethod.ADMINISTRATOR

@@ -273,7 +273,8 @@ def _may_change_roster(settings: BoardSettings, actor: Actor, command: Command, 
         return has_admin_rights(settings, actor.user, actor.auth)
     if _only_leaves(actor, change):
         return actor.auth is not AuthMethod.UNAUTHENTICATED
-    # A joinable channel is in no space, so the batch has only ordinary members.
+    # The roles need no check here. A joinable channel is in no space, and for such a channel
+    # `_check_roster_exists` accepts only batches of ordinary members.
     if needs_no_approval(settings, actor, command.target, dict(change.roles)):
         return True
     return is_moderator(settings, actor.user, actor.auth, command.target) and all(

@@ -247,9 +247,10 @@ KEEP_WAITING: Final = CommandRule(
 
 
 def keep_waiting_after_reply(board: BoardState, actor: Actor, reply: Command) -> None:
-    """Keep a question in the queue despite the channel's next post, if that post's author may do so.
+    """Keep a question waiting despite the reply that is about to be posted, if its author may do so.
 
-    This carries out an earlier choice, so it doesn't reopen a question that was resolved since.
+    The author chose this when they scheduled the reply. So it doesn't reopen a question that was resolved
+    since.
     """
     settings, channel, root = board.settings, reply.target, actor.findings.thread
     is_open = root > settings.posts.purged_seq(channel) and not settings.posts.is_resolved(channel, root)

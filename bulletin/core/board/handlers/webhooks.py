@@ -57,7 +57,8 @@ def is_protected_from(settings: BoardSettings, actor: Actor, channel: str, id_: 
     """Return whether somebody who may manage a channel's webhooks still may not revoke this one.
 
     Every member manages the webhooks of a channel without an owner. On an invite-only board, they revoke only
-    those that they or their bots have created. Elsewhere a stranger may have created it, so anybody may.
+    those that they or their bots have created. On other boards a stranger may have created the webhook, so
+    anybody may revoke it.
     """
     webhook = settings.get(WEBHOOK, channel, id_)
     return (
@@ -72,7 +73,7 @@ def is_protected_from(settings: BoardSettings, actor: Actor, channel: str, id_: 
 def _change_webhook(board: BoardState, actor: Actor, command: Command, change: WebhookChange) -> None:
     """Create or revoke a channel's webhook. Without a channel, revoke a legacy webhook token."""
     settings, channel = board.settings, command.target
-    # This also applies to a creation, because one with the same key would replace the webhook.
+    # Creating a webhook is checked too, because a new one with the same key would replace the protected one.
     if is_protected_from(settings, actor, channel, change.id):
         raise Refusal(Code.FORBIDDEN, "gancho", Reason.WEBHOOK_OF_ANOTHER)
     if change.name:

@@ -122,10 +122,10 @@ class ExpiryCounts(HistoryPage):
 
 @value
 class ExpiringRanges(HistoryPage):
-    """The result of `ExpiringStreams`, with its ``cursor``.
+    """The result of `ExpiringStreams`. It repeats that query's ``cursor``.
 
-    :param ends: the number of each stream that has such posts, and the ``seq`` of the last one.
-    :param count: how many of them are not deleted.
+    :param ends: for each stream with expiring posts, its number and the ``seq`` of the last of those posts.
+    :param count: how many posts expire, without the deleted ones.
     """
 
     ends: tuple[tuple[int, int], ...] = ()

@@ -309,7 +309,8 @@ def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
     if query.filters.without_webhooks and post.by_webhook:
         return False
     channels, partners, excluded = query.channels, query.filters.partners, query.filters.excluded
-    if post.user in excluded.authors:  # An anonymous post has the pseudonym here, so no name drops it.
+    # An anonymous post's ``user`` is its pseudonym, so excluding a real name doesn't reveal who wrote it.
+    if post.user in excluded.authors:
         return False
     is_everywhere = not (channels or partners)
     if post.kind is StreamKind.INBOX:
@@ -341,7 +342,10 @@ def index_terms(post: Post, *, has_files: bool, has_link: bool = False) -> str:
 
 
 def index_words(text: str, *, has_files: bool) -> str:
-    """Return the words that the index stores for a post. With files, each is repeated with `_FILE_MARK`."""
+    """Return the words that the index stores for a post.
+
+    If the post has files, each word is stored a second time, with `_FILE_MARK` before it.
+    """
     words = normalise_words(text)
     return f"{words} {_with_file_mark(words)}" if has_files else words
 
@@ -351,10 +355,11 @@ def _with_file_mark(words: str) -> str:
 
 
 _FILE_MARK: Final = "§"
-"""Gives the words of posts with files their own terms, so that a search for files reads only those posts' entries.
+"""Begins the extra index terms for the words of a post with files.
 
-All close matches include such a search. With the ordinary terms, a prefix such as ``the`` would make FTS5
-read the entries of most posts on the board. No normalised word has this character, and FTS5 takes it for a letter.
+A search for files uses these terms, so it reads only the entries of posts with files. Every search for close
+matches includes a search for files. With the ordinary terms, a prefix such as ``the`` would make FTS5 read
+the entries of most posts on the board. No normalised word has this character, and FTS5 takes it for a letter.
 """
 
 _PRIVATE_TERM: Final = "private"
@@ -422,7 +427,8 @@ def _word_conditions(
 def _without_exclusions(expression: str, query: SearchQuery) -> str:
     excluded = query.filters.excluded
     unwanted = [f'words : "{words}"' for words in sorted(excluded.words)]
-    # The caller takes part in all their conversations, so their own term would drop every one.
+    # The caller takes part in all their private conversations, so excluding the caller would exclude them
+    # all.
     partners = excluded.partners - {query.inbox}
     for prefix, names in (_AUTHOR, excluded.authors), (_CHANNEL, excluded.channels), (_PARTICIPANT, partners):
         if names:

@@ -246,8 +246,8 @@ class UnreadState:
     :param erased: the `PageQuery.receivers` of the conversation with erased users.
     :param display_name: the user's display name. If it is empty, `UnreadPosts` lacks `named` and `to_all`.
     :param with_replies: whether `UnreadPosts` has `replies`.
-    :param finds_recipients: whether to add the inboxes to which the user has written. A purge of the user's
-        own inbox removes the positions by which they are otherwise known.
+    :param finds_recipients: whether to add the inboxes to which the user has written. Those inboxes are
+        normally known from ``partners``, but a purge of the user's own inbox removes those read positions.
     """
 
     mentions: ForUser

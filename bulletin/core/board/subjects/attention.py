@@ -19,7 +19,7 @@ class AttentionIndex:
         self.users_with_level: Final[Multimap[str, str]] = Multimap()
         """Those who have chosen a notification level, by channel."""
         self.users_by_quiet_period: Final[Multimap[str, str]] = Multimap()
-        """By their stored quiet hours, and by their stored quiet days."""
+        """Maps each stored value of `QUIET_HOURS` or `QUIET_DAYS` to the users who have it."""
         self.subscribed_logins: Final[Multimap[str, tuple[str, str]]] = Multimap()
         """By push endpoint, the user and the token's id."""
         store.watch(PUSH, self._index_subscription)

@@ -100,7 +100,10 @@ class Channels:
         }
 
     def classify(self, channel: str, *_change: object) -> None:
-        """Update the sets of channels. A new channel may have no setting that would."""
+        """Update whether a channel is in `public`, `joinable` and `ownerless`.
+
+        A change of a setting calls this. Call it for a new channel too, since that may have no settings.
+        """
         self.public.discard(channel)
         self.joinable.discard(channel)
         self.ownerless.discard(channel)

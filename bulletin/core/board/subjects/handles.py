@@ -9,7 +9,7 @@ from bulletin.core.board.text.names import NameIndex
 
 
 class Handles:
-    """Also keeps the handles in ``names`` current."""
+    """Looks up the handles and their people. It also keeps the handles' names current in the `NameIndex`."""
 
     def __init__(self, store: SettingsStore, names: NameIndex) -> None:
         self._store, self._names = store, names
@@ -29,6 +29,9 @@ class Handles:
         (self._names.handles.add if new else self._names.handles.discard)(handle)
 
     def _remove_people(self, _subject: str, handle: str, _old: object, new: object) -> None:
-        """Empty a deleted handle. As a watcher, this also applies to a restore."""
+        """Remove a deleted handle's people.
+
+        This watches the setting, so it also runs when a restore deletes one.
+        """
         for user in () if new else self.people_in(handle):
             self._store.set(IN_HANDLE, user, handle, None)

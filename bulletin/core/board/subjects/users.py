@@ -18,7 +18,7 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.names import NameIndex
 
 BOT_SUFFIX: Final = "-bot"
-"""Ends the `ImportedUser.source` of an account that holds the posts of another service's bot."""
+"""The suffix of `ImportedUser.source` for an account that holds the posts of another service's bot."""
 
 
 class Users:

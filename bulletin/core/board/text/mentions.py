@@ -1,9 +1,10 @@
 """The rule that decides whom a text mentions. ``markup.js`` implements it for the page.
 
-A mention is ``@`` followed by a user's name or display name in any case, outside code, links and quoted lines. It must
-not be part of a longer word, such as ``x@bia`` or ``@bia.doces``. Names may contain spaces, so the longest one wins.
-``@all``, ``@todos``, ``@channel`` and ``@here`` mention everyone, unless that is the name of a user who was not removed.
-A handle, such as ``@oncall``, is matched apart from the names, so that nobody's name can capture it.
+A mention is ``@`` followed by a user's name or display name in any case, outside code, links and quoted
+lines. It must not be part of a longer word, such as ``x@bia`` or ``@bia.doces``. Names may contain spaces, so
+the longest one wins. ``@all``, ``@todos``, ``@channel`` and ``@here`` mention everyone, unless that is the
+name of a user who was not removed. A handle, such as ``@oncall``, is matched separately from the names. So a
+longer name that begins with the handle can't prevent the handle's mention.
 
 The server that proposes a post or an edit applies the rule, and the result is stored with the post. It begins in
 ``core/formatting/mentions.py``, which knows where code and links are.
@@ -99,7 +100,10 @@ def is_handle_name(name: str) -> bool:
 
 
 def has_namesake(handle: str, names: NameIndex) -> bool:
-    """Return whether somebody's name or display name begins with a handle, so that their mentions would call it."""
+    """Return whether somebody's name or display name begins with a handle, as a whole word.
+
+    Every mention of that person would then also mention the handle.
+    """
     return any(_is_name_end(name, len(handle)) for name in names.mentionable_with_prefix(handle))
 
 

@@ -26,9 +26,12 @@ BURST_SECONDS: Final = 10
 """An account can make 10 short posts a second, after 100 at once. A unit is the cost of one read."""
 
 FORGE_BURST_POSTS: Final = 1000
-"""One action at a code forge can cause hundreds of events, and it doesn't deliver a refused one again."""
+"""How many posts a webhook accepts at once from a code forge, such as GitHub.
+
+One action there can cause hundreds of events, and the forge doesn't send a refused event again.
+"""
 _FORGE_POST_COST: Final = WRITE_COST + 1
-"""Its posts are short."""
+"""The cost of one post from a forge. Such posts are short."""
 
 ANONYMOUS_FACTOR: Final = 10
 """All callers without a login have as much together as this many accounts."""
@@ -44,7 +47,7 @@ WAITING_MAX: Final = 96
 """Waiting requests occupy the broker's slots, so they must leave most of those free."""
 
 _FORGE: Final = "\nforge"
-"""Ends the key of the bucket for a webhook's posts from a forge."""
+"""The suffix of the key of the bucket for a webhook's posts from a forge."""
 
 
 @attrs.define

@@ -55,7 +55,10 @@ async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPo
 
 
 def _follows_gap(settings: BoardSettings, time: float) -> bool:
-    """Return whether the date may be wrong. Its record is renewed once the clock has proved stable."""
+    """Return whether the board's record of the date is so old that today's date may be wrong.
+
+    The leader renews that record once the clock has proved stable.
+    """
     recorded = settings.get(TRUSTED_DATE)
     return recorded is not None and time - recorded.time > GAP_SECONDS
 
@@ -131,13 +134,15 @@ class Deliveries:
     def _allowed_lateness(self, now: Instant) -> float:
         """Return how many seconds late a post may be. The wait for a stable clock doesn't count against it."""
         waited = now.monotonic - self._time.jumped_at
-        # The date's record and the backlog take a while after that wait.
+        # The allowance lasts twice as long as that wait, because recording the date and sending the posts
+        # that are due take a while too.
         return LATE_SECONDS + (waited if waited < 2 * dates.CLOCK_STABLE_SECONDS else 0.0)
 
     def _delivery(self, user: str, key: str, post: WaitingPost) -> Draft:
         now = self._requests.now()
         time, allowed = self._time.read(now), self._allowed_lateness(now)
-        # The margin keeps a change of the zone's rules from repeating this post. A whole day would skip the next.
+        # The next time is at least half a day after this one, so that a change of the time zone's rules can't
+        # send this post twice. A margin of a whole day would skip the next day's post.
         next_due = next_time(post.weekly, max(time - allowed, post.due + DAY / 2)) if post.weekly else 0.0
         is_late = post.stream != user and post.due < (dates.stable_time(self._time, now) or -inf) - allowed
         return DELIVER.draft(user, Delivery(int(key), post.version, next_due, is_late))

@@ -100,7 +100,8 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
     }
     sight = Sight(settings, request.user)
     if sight.is_limited:
-        # To a guest, the name of a hidden person is nobody's, and a handle that reaches nobody doesn't exist.
+        # A guest must not learn which names exist. So a person whom they may not see is reported as unknown,
+        # and so is a handle that reaches nobody in the channel.
         by_handle = {handle: people for handle, people in by_handle.items() if people}
         names = NameIndex.of({user: board.names.shown.get(user, "") for user in sight.among(mentions.users)})
         names.handles.update(by_handle)

@@ -118,7 +118,10 @@ BRIEF_ROLES_MAX: Final = 300
 """Above this number of roles, a channel's brief settings name only its owners and moderators."""
 
 BRIEF_JOINED_MAX: Final = 50
-"""The same for a joinable channel, whose roster goes to all the board's listeners whenever somebody joins."""
+"""Like `BRIEF_ROLES_MAX`, for a joinable channel.
+
+It is lower, since each join sends the roles to all listeners.
+"""
 
 GROUPS_LISTED_BYTES_MAX: Final = 256 * KIB
 """Bounds the members of group conversations in a user's settings, since anybody can add that user to a thousand of them."""
@@ -153,7 +156,8 @@ def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
         for name, field in ((query.stream, "user"), (query.partner, "com")):
             if name is not None and not board.has_inbox(name):
                 raise unknown_name_refusal(board, query.kind, name, field)
-    # In a conversation, the number would tell one side how many messages the other has received.
+    # A private conversation gets no ``gone``. That number counts the purged messages of a whole inbox, so it
+    # would tell one side how many messages the other has received.
     gone = board.settings.posts.purged_seq(query.stream) if query.partner is None else 0
     return attrs.evolve(query, gone=gone) if gone else query
 

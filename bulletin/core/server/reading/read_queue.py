@@ -39,7 +39,11 @@ def _client_of(request: Request) -> str:
 
 
 def _lane_of(request: Request) -> object:
-    """Return the request's operation. Woken clients all ask at once, so they don't share a web role's lane."""
+    """Return the key under which a read takes turns with others. That is usually its operation.
+
+    The clients that answer a wake-up all ask ``changes`` at once. They get a lane of their own, so that they
+    don't delay a web role's poll, which is the same operation.
+    """
     operation = request.operation
     return "woken" if isinstance(operation, ListChanges) and operation.unpublished else type(operation)
 

@@ -89,7 +89,8 @@ def _usable_invitations(
         ):
             yield UsableInvitation(id_, "", "", link.expires_at, guest_terms(board, id_), link.creator)
     spaces = {space for user in people for space in spaces_with_known_links(settings, user)}
-    # Leaving a space by choice is not recorded, but the read positions in its channels remain.
+    # Those who left a space by choice may know its links too. Leaving is not recorded, but their read
+    # positions in its channels remain.
     opened = set[str]().union(*(settings.get_all(READ_POSITION, user) for user in people))
     spaces.update(settings.spaces.spaces_of(opened).values())
     for space in sorted(spaces):

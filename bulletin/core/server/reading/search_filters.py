@@ -58,7 +58,7 @@ _FILE_KINDS: Final = {
 _KEYWORD: Final = rf"(?:{'|'.join([*_PORTUGUESE, *_PORTUGUESE.values()])})[:：]"
 _WORD: Final = rf"(?!{_KEYWORD})\S+"
 _PINNED: Final = r"(?:is|[eé]|est[aá])[:：]\s*+(?:pinned|fixad[oa]s?)(?!\S)"
-"""Any other word after ``is:`` is prose, as in "the error is: timeout"."""
+"""Matches ``is:pinned``. Any other word after ``is:`` is prose, as in "the error is: timeout"."""
 
 _LETTER: Final = r"[^\W\d_]"
 _UNQUOTED: Final = rf"[^\s{QUOTATION_MARKS}]"
@@ -78,7 +78,7 @@ _TERM: Final = re.compile(
     | (?:(?<!\S)-)?(?P<phrase>[{QUOTATION_MARKS}][^{QUOTATION_MARKS}]*[{QUOTATION_MARKS}])""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""Matches a filter, an exclusion, or a phrase in quotation marks, inside which there are neither."""
+"""Matches a filter, an exclusion, or a phrase in quotation marks, in which nothing is a filter or an exclusion."""
 
 _Candidates = list[Collection[str]]
 """The meanings of an incomplete name. Each is one user, one channel, or all channels of one space."""

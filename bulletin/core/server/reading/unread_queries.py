@@ -109,7 +109,8 @@ def _selection_for(board: StateMachine, user: str) -> ForUser:
     viewer = viewer_of(board, user, channels=board.settings.roles.channels_of(user))
     streams = board.streams.by_name
     if outside := outside_channels(board.settings, user):
-        # No mention of everyone includes somebody who has yet to arrive.
+        # ``@all`` reaches a user only after their arrival in a channel. In the channels that they haven't
+        # joined, an arrival after every possible post keeps it from reaching them.
         viewer = attrs.evolve(viewer, arrivals={**viewer.arrivals, **dict.fromkeys(outside, SEQ_MAX)})
     return ForUser(
         viewer,
@@ -248,9 +249,10 @@ def _positions(board: StateMachine, user: str) -> dict[str, Position]:
 def _skipped_before_joining(
     board: StateMachine, user: str, positions: Mapping[str, Position]
 ) -> dict[str, int]:
-    """Return, by channel, the last post that came while the user was outside.
+    """Return, by channel, the last post from before the user joined, or the newest if they haven't joined.
 
-    Up to there, only the posts for the user are unread. A later "mark as unread" outranks a join.
+    Up to that post, only the posts that are meant for the user are unread. A channel is left out if the user
+    has marked it as unread since joining.
     """
     settings = board.settings
     if not settings.get(JOINING_USED):
