@@ -78,6 +78,11 @@ class PrivateNameTests(GuestCase):
         self.do("ana", "channel", channel=SECRET, privado=True)
         self.assertEqual(self.who_hears_of(SECRET), {"root", "ana"})
 
+    def test_not_even_administrators_hear_of_a_group_conversation(self):
+        group = self.do("ana", "group", members=["bia", "eva"])["channel"]
+        self.do("ana", "publish", channel=group, message="oi")
+        self.assertEqual(self.who_hears_of(group), {"ana", "bia", "eva"})
+
     def test_members_hear_once_that_a_public_channel_is_gone(self):
         self.do("ana", "channel", channel="lunch")
         self.mark_cursor()
