@@ -421,6 +421,15 @@ class PeopleTests(RestoreCase):
         self.assertEqual(self.board.state.settings.get(ROLE, "forum", "robo"), "membro")
         self.assertEqual(self.restore().settings.get_all(ROLE, "forum"), {"ana": "dono"})
 
+    def test_bot_leaves_a_channel_that_its_owner_later_reads_only_as_an_administrator(self):
+        self.do("bia", "add_bot", name="robo", key=key("robo"))
+        self.create_private("diretoria", "bia", "robo")
+        self.back_up()
+        self.set("root", "administrador", which="bia")
+        for user, role in ("bia", None), ("robo", "membro"):
+            self.set("ana", "papel", role, channel="diretoria", which=user)
+        self.assertEqual(self.restore().settings.get_all(ROLE, "diretoria"), {"ana": "dono"})
+
     def test_webhook_that_outlasted_its_creators_removal_stays(self):
         self.do("ana", "create_webhook", channel="forum", name="alerta", key=key("alerta"))
         self.back_up()
@@ -555,6 +564,13 @@ class ChannelTests(RestoreCase):
         self.set("ana", "removido", channel="forum")
         settings = self.restore().settings
         self.assertNotIn("forum", settings.channels.readable_by("bia"))
+
+    def test_deleted_channel_of_a_space_returns_into_the_trash(self):
+        self.create_space("turma", "bia")
+        channel = self.do("ana", "add_space_channel", space="turma", title="Provas")["channel"]
+        self.back_up()
+        self.set("ana", "removido", channel=channel)
+        self.assertEqual(self.restore().settings.trash.hidden, {channel})
 
     def test_deleted_space_is_one_item_in_the_trash(self):
         self.create_space("turma")
@@ -822,6 +838,11 @@ class SecondAttemptTests(RestoreCase):
         seq = attempt.do("ana", "publish", channel="geral", message="engano")["seq"]
         attempt.do("ana", "delete", channel="geral", seq=seq)
         self.assertEqual(self.restore_over(attempt).texts()["geral", seq], "A senha é 123")
+
+    def test_block_that_was_made_on_the_first_attempt_stays(self):
+        attempt = self.start_attempt()
+        attempt.set("ana", "bloqueado", which="bia")
+        self.assertTrue(self.restore_over(attempt).settings.get(BLOCKED, "ana", "bia"))
 
     def test_password_stays_locked_if_its_owner_has_logged_out_after_the_change(self):
         attempt = self.start_attempt()

@@ -263,7 +263,8 @@ class RuleTests(SchoolCase):
 
     def test_teacher_approves_a_channel_by_making_it_private(self):
         self.board.do("prof", "channel", channel="sala")
-        self.board.set("prof", "papel", "membro", channel="sala", which="ana")
+        for pupil in "ana", "bia":
+            self.board.set("prof", "papel", "membro", channel="sala", which=pupil)
         self.board.set("prof", "privado", channel="sala")
         self.restrict("professores")
         self.expect(None, write("publish", channel="sala", message="oi"))

@@ -377,11 +377,11 @@ class DemotionTests(GuestCase):
             for user in "bia", "robo":
                 self.assertEqual("erro" not in self.send(user, "history", channel="salaries"), reads, user)
 
-    def test_new_bot_does_not_limit_its_owner_while_the_board_is_open(self):
+    def test_new_bot_of_a_guest_is_not_limited_while_the_board_is_open(self):
         self.mark("bia")
         self.operate("set", setting="politica", value="contas")
         self.do("bia", "add_bot", name="robo", key=BOT_KEY)
-        self.do("bia", "history", channel="salaries")
+        self.done("history", user="robo", token=BOT_KEY, channel="salaries")
 
     def test_guest_who_sets_the_board_up_anew_is_a_guest_no_longer(self):
         self.mark("bia")
