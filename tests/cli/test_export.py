@@ -210,6 +210,17 @@ class ExportTests(CommandTestCase):
         self.assertFalse(any(isinstance(each.request, Download) for each in self.board.seen))
         self.assertEqual(len(Page(self.to / "index.html").links), 2)
 
+    def test_second_export_keeps_expired_private_messages(self):
+        bia = {"user": "bia", "token": self.board.account("bia")}
+        self.board.do("message", dst="ana", message="question", **bia)
+        self.attach("answer.txt", to=("send", "bia"))
+        before = self.posts(self.export()["bia"])
+        self.board.expire_private_messages()
+        self.assertEqual(self.posts(self.export("bia")["bia"]), before)
+        self.board.do("message", dst="ana", message="new", **bia)
+        result = self.export()["bia"]
+        self.assertEqual((self.posts(result)[:2], self.texts(result)[2:]), (before, ["new"]))
+
     def test_failed_export_leaves_the_earlier_one_whole(self):
         self.run_command("publish", "geral", "first")
         self.export()

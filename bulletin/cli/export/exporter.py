@@ -5,6 +5,7 @@ import shutil
 from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import count, takewhile
+from math import inf
 from pathlib import Path, PurePosixPath
 from typing import Final
 
@@ -269,7 +270,8 @@ class Exporter:
             self._directory.replace(conversation.path(".jsonl")) as jsonl,
         ):
             html.write(page.begin().encode())
-            async for post in self._posts(conversation):
+            read = self._private_messages if conversation.private else self._posts
+            async for post in read(conversation):
                 paths = await self._save_attachments(conversation, post)
                 html.write(b"" if post.bulk_deleted else page.post(post, paths).encode())
                 jsonl.write(json_line(post, paths))
@@ -279,7 +281,7 @@ class Exporter:
             html.write(page.end(self._host.now().wall).encode())
 
     async def _posts(self, conversation: Conversation) -> AsyncIterator[Published]:
-        """Yield all posts, oldest first, including those that have expired since an earlier export."""
+        """Yield all posts, oldest first. A channel's include those that have expired since an earlier export."""
         board = self._host.board
         board.link.reader.skips_bulk_deleted = False  # an earlier export may have their attachments
         read = partial(board.inbox if conversation.private else board.history, conversation.name)
@@ -296,7 +298,16 @@ class Exporter:
                 return
             page = await read(since=conversation.cursor(page.posts[-1]), limit=PAGE_POSTS_MAX)
 
-    def _exported_posts(self, conversation: Conversation, last_seq: int) -> Iterator[Published]:
+    async def _private_messages(self, conversation: Conversation) -> AsyncIterator[Published]:
+        """Like `_posts`, but with the expired messages. The board doesn't say which those are, only omits them."""
+        current = [post async for post in self._posts(conversation)]
+        clocks = {post.clock for post in current}
+        expired = [post for post in self._exported_posts(conversation, inf) if post.clock not in clocks]
+        await self._load_names(user for post in expired for user in _people_in(post))
+        for post in sorted(expired + current, key=conversation.cursor):
+            yield post
+
+    def _exported_posts(self, conversation: Conversation, last_seq: float) -> Iterator[Published]:
         """Yield the posts of an earlier export, up to the one numbered ``last_seq``."""
         path = self._directory.root / conversation.path(".jsonl")
         if not last_seq or not exists(path):
