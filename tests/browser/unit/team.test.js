@@ -37,6 +37,15 @@ test('a thread has one line: below its unread first post, or else at its first u
   assert.deepEqual(visit(items, { read: 8 }).show(), ['post 1', 'post 3', 'post 4', 'post 7']);
 });
 
+test('the channel shows the replies whose first post has expired', () => {
+  const items = [post(3), reply(4, 2), post(5, { responde: 4, thread: 2 }), post(6, { responde: 1 }), reply(7, 3)];
+  for (const [read, below] of [[7, []], [3, ['thread 3: 1']]]) {
+    const { store, show } = visit(items, { read });
+    store.lastExpired.set(NAME, 2);
+    assert.deepEqual(show(), ['post 3', 'post 4', 'post 5', 'post 6', ...below]);
+  }
+});
+
 test('a line omits deleted replies, and has those that name only their parent', () => {
   const items = [reply(3, 2, { deleted: true }), post(4, { responde: 1 }), post(5, { responde: 4 })];
   assert.deepEqual(visit(items).show(), ['thread 1: 2']);

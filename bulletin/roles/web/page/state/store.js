@@ -102,6 +102,8 @@ export class Store {
   describePeriod;
   /** @type {Map<string, Post>} The last post of recent private and group conversations. */
   latest = new Map();
+  /** @type {Map<string, number>} The number of the last expired post, in the channels that were opened. */
+  lastExpired = new Map();
   /** Whether the event stream is lost. */
   isOffline = false;
   /**

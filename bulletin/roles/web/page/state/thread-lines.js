@@ -40,11 +40,12 @@ export class ThreadLines {
 
   /**
    * The channel shows an unread reply only if it names the reader or everybody.
+   * It also shows the replies whose first post has expired, because nothing else leads to them.
    * @param {Post} post
    */
-  hides = ({ seq, responde: parent, todos: namesEverybody }) => {
-    if (!parent || this.whole.has(seq)) return false;
-    const { name, store: { unread } } = this;
+  hides = ({ seq, responde: parent = 0, thread: root = parent, todos: namesEverybody }) => {
+    const { name, store: { unread, lastExpired } } = this;
+    if (!parent || this.whole.has(seq) || root <= (lastExpired.get(name) ?? 0)) return false;
     const standsOut = namesEverybody || unread.isNamed(name, seq);
     return !(standsOut && unread.mentions(name).has(seq));
   };

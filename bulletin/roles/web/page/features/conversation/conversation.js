@@ -122,6 +122,7 @@ export class Conversation {
   }
 
   #keepQuotes({ messages, quoted = [], apagado_ate: gone }) {
+    if (gone) this.board.lastExpired.set(this.name, gone);
     for (const post of quoted) this.others.set(post.seq, post);
     for (const { responde } of messages) if (responde <= gone) this.others.set(responde, { deleted: true });
   }
@@ -340,6 +341,7 @@ export class Conversation {
 
   /** The channel has dropped its posts up to this number. */
   #expire(gone) {
+    this.board.lastExpired.set(this.name, gone);
     const quoted = [...this.others].filter(([number, post]) => number <= gone && !post?.deleted);
     for (const [number] of quoted) this.others.set(number, { deleted: true });
     if (gone < this.posts.first || !this.posts.items.length) return quoted.length > 0;
