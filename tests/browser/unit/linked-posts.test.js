@@ -115,12 +115,18 @@ for (const [name, isDropped, change] of [
   ['a guest’s lost channel', true, (store) => store.setSettings({ visitante: true, canais: {} })],
   ['the author’s erasure', true, (store) => store.apply({ event: 'erased', fingerprints: [fingerprint] })],
   ['missed events', true, (store) => store.signal({ event: 'reloaded', streams: ['Área 1'] })],
+  ['a sweep under a period', true, (store, t) => {
+    store.setSettings({ prazo_canais: 30, prazo_canais_desde: 1 });
+    t.mock.timers.setTime(31 * 86_400_000);
+    store.signal({ event: 'reloaded', streams: [] });
+  }],
+  ['another channel’s missed events', false, (store) => store.signal({ event: 'reloaded', streams: ['board'] })],
   ['another erasure', false, (store) => store.apply({ event: 'erased', fingerprints: [1] })],
   ['the end of other posts', false, (store) => store.apply({ ...channel, apagado_ate: 4, em_massa: [6, 7] })],
 ]) {
   test(`after ${name}, a linked post ${isDropped ? 'is dropped' : 'stays'}`, async (t) => {
     const { store, posts } = await withFifth(t);
-    change(store);
+    change(store, t);
     assert.equal(posts.get(FIFTH)?.seq, isDropped ? undefined : 5);
   });
 }

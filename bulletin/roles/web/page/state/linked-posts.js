@@ -101,7 +101,7 @@ export class LinkedPosts {
     if (channel && !this.store.exists(name)) return true;
     switch (change.event) {
       case 'loaded': return true; // events were missed
-      case 'reloaded': return change.streams.includes(channel);
+      case 'reloaded': return change.streams.includes(channel) || Boolean(post && this.store.isExpired(post));
       case 'erased': return !post || erasedAmong([post.user, post.dst ?? post.user], change).length > 0;
       case 'channel':
         return change.channel === channel
