@@ -151,7 +151,8 @@ async def _show(client: CommandRunner, channel: str, *, was_changed: bool = Fals
         client.show.record(channel=channel)
         return
     name, now = client.board.spelled(channel), client.now().wall
-    lines = moderation.describe_channel(client.show.language, name, settings, now)
+    board_settings = await client.board.settings(mine=True)
+    lines = moderation.describe_channel(client.show.language, name, settings, board_settings, now)
     client.show.result(lines, channel=name, **settings)
 
 

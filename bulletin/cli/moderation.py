@@ -15,6 +15,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
 from bulletin.client.space_names import title_with_space
 from bulletin.core.board.commands import Value
+from bulletin.core.board.handlers.periods import PeriodKind, days_kept
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ALL_MAY_MENTION_ALL,
@@ -36,6 +37,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.operations.periods import periods_in
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
@@ -188,11 +190,16 @@ async def disclose_receipts(host: CommandContext, channels: Sequence[str]) -> No
 
 
 def describe_channel(
-    language: Language, channel: str, settings: Mapping[str, Any], now: float
+    language: Language,
+    channel: str,
+    settings: Mapping[str, Any],
+    board_settings: Mapping[str, Any],
+    now: float,
 ) -> Iterator[str]:
     """Yield the lines that describe a channel's settings.
 
-    :param settings: the result of `Board.settings`.
+    :param settings: the result of `Board.settings` for the channel.
+    :param board_settings: its result for the board, which has the operator's period for all channels.
     :param now: the current Unix time.
     """
     say = language.translate
@@ -213,7 +220,7 @@ def describe_channel(
         yield say(N_("Threaded: each post begins a thread, which can be marked as resolved."))
     if settings.get(ALL_MAY_MENTION_ALL):
         yield say(N_("Everybody can use @all."))
-    if days := settings.get(KEEP_DAYS):
+    if days := days_kept(settings.get(KEEP_DAYS), periods_in(board_settings).get(PeriodKind.CHANNELS), now):
         yield language.count(
             "Posts are deleted after {number} day.", "Posts are deleted after {number} days.", days
         )

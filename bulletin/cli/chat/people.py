@@ -84,9 +84,10 @@ class People:
             self._board.start(self.refresh(self._board.user))
         changed = set(notice.people) - {self._board.user}
         self._stale_users |= changed & self._board.names.looked_up
-        if notice.settings:  # the default level is different in an announcement channel
+        # The default level is different in an announcement channel, and the board may have a new period.
+        if notice.settings or notice.board:
             self._has_stale_settings = True
-        if not self._is_refreshing and (self._stale_users or notice.settings):
+        if not self._is_refreshing and (self._stale_users or self._has_stale_settings):
             self._board.start(self._refresh_stale())
 
     def on_gap(self) -> None:

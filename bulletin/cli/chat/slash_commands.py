@@ -215,7 +215,10 @@ async def _print_settings(session: Session) -> None:
     """Print the settings of the current channel."""
     channel = session.outbox.require_channel()
     settings = await session.board.settings(channel)
-    for line in describe_channel(session.show.language, channel, settings, session.now().wall):
+    board_settings = await session.people.load_settings()
+    for line in describe_channel(
+        session.show.language, channel, settings, board_settings, session.now().wall
+    ):
         session.show.line(line)
 
 

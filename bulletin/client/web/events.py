@@ -134,6 +134,8 @@ class _Converter:
                 yield Heads((Head(StreamKind.CHANNEL, data["channel"], data["seq"]),), 0, 0.0)
             case "settings":
                 yield ChangeNotice((), 0, 0.0, settings=(data["channel"],))
+            case "board":
+                yield ChangeNotice((), 0, 0.0, board=True)
             case "person":
                 yield ChangeNotice((), 0, 0.0, people=(data["user"],))
             case "present" | "alive":  # Presence expires unless it is repeated.

@@ -320,7 +320,7 @@ class ChangeNotice:
     :param heads: the edited or deleted posts, by stream and ``seq``.
     :param settings: the channels whose settings have changed.
     :param people: the users who have registered, or whose details have changed.
-    :param board: whether the board's name or policy has changed.
+    :param board: whether the board's name, its policy or a period of expiry has changed.
     """
 
     heads: Annotated[tuple[Head, ...], _HeadsField()]

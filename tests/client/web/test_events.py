@@ -70,6 +70,7 @@ class EventTests(WebCase):
             ("changed", POST | {"seq": 2}, [notice(channel(2))]),
             ("channel", {"channel": "Turma A", "seq": 0}, [heads(channel(0))]),
             ("settings", {"channel": "Turma A"}, [notice(settings=("Turma A",))]),
+            ("board", {"settings": {}}, [notice(board=True)]),
             ("person", {"user": "bia"}, [notice(people=("bia",))]),
             ("present", {"here": ["bia", "caio"]}, [Presence("bia", 0, 0.0), Presence("caio", 0, 0.0)]),
             ("present", {"here": [], "gone": ["bia"]}, []),

@@ -63,6 +63,13 @@ def period_kind_of(settings: BoardSettings, stream: StreamHead) -> PeriodKind:
     return PeriodKind.PRIVATE if is_private else PeriodKind.CHANNELS
 
 
+def days_kept(own_days: int | None, period: Period | None, time: float) -> int | None:
+    """Return the shorter of a channel's own limit and a period. A period counts once it has taken effect."""
+    if period is None or time < period.start:
+        return own_days
+    return min(own_days or period.days, period.days)
+
+
 def changed_period(current: Period | None, days: int, time: float) -> Period:
     """Return the period that setting it to ``days`` results in. A longer one doesn't end a wait."""
     if current is None or days < current.days:

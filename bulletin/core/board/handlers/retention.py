@@ -5,7 +5,7 @@ from bulletin.core.board.batches import ROW_COST, Budget
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.change_rules import ChangeRule, SettingChange, on_change
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.periods import period_kind_of, period_of
+from bulletin.core.board.handlers.periods import days_kept, period_kind_of, period_of
 from bulletin.core.board.handlers.posts import purge_posts
 from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import StreamHead
@@ -17,10 +17,8 @@ from bulletin.core.errors import Code, Refusal
 
 def retention_limits(settings: BoardSettings, stream: StreamHead, time: float) -> list[int | None]:
     """Return the limits in days and in posts that a channel or an inbox has at a time."""
-    days = settings.get(KEEP_DAYS, stream.name)
     period = period_of(settings, period_kind_of(settings, stream))
-    if period is not None and period.start <= time:
-        days = min(days or period.days, period.days)
+    days = days_kept(settings.get(KEEP_DAYS, stream.name), period, time)
     return [days, settings.get(KEEP_POSTS, stream.name)]
 
 

@@ -21,12 +21,14 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BANNED,
     BOARD_NAME,
+    CHANNEL_DAYS,
     CHANNEL_POLICY,
     DISPLAY_NAME,
     MUTED,
     PASSWORD,
     PINNED,
     POLICY,
+    PRIVATE_DAYS,
     PROFILE,
     PROFILES,
     PURPOSE,
@@ -65,6 +67,8 @@ HEADS_MAX: Final = 16_384
 
 Beyond that, the one that has gone longest without a new post is forgotten.
 """
+
+_OF_BOARD: Final = (BOARD_NAME, POLICY, CHANNEL_POLICY, PROFILES, PURPOSE, PRIVATE_DAYS, CHANNEL_DAYS)
 
 _PREFERENCES: Final = {name for name, rule in RULES.items() if rule.reader is Reader.SELF} - {READ_POSITION}
 """The settings that a user's other devices must learn at once. Read positions change too often for that."""
@@ -145,9 +149,7 @@ class Publisher:
         }
         if any(row.setting in _PREFERENCES for row in settings):
             self._notify_without_names(now)
-        of_board = any(
-            row.setting in (BOARD_NAME, POLICY, CHANNEL_POLICY, PROFILES, PURPOSE) for row in settings
-        )
+        of_board = any(row.setting in _OF_BOARD for row in settings)
         # A setup gives its channel an owner. The roles that a removal ends are left out, since everybody
         # would learn which channels the person was in.
         channels = {

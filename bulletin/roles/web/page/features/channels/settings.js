@@ -3,6 +3,7 @@
 import { write } from '../../api/ask.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
+import { periodDays } from '../../model/periods.js';
 import { showBeside } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
 import { spaceSection } from '../../widgets/space-buttons.js';
@@ -70,6 +71,8 @@ export class Settings {
       if (field.checked === field.defaultChecked) field.checked = Boolean(value);
       field.defaultChecked = Boolean(value);
     }
+    const ceiling = periodDays(this.board.settings, false);
+    find('settings-days').placeholder = ceiling < Infinity ? ceiling : say('never');
     this.kind.fill(settings);
   }
 
