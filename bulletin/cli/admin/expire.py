@@ -10,7 +10,9 @@ from bulletin.core.board.handlers.periods import PERIOD_DAYS_MAX, PERIOD_DAYS_MI
 from bulletin.core.errors import N_
 from bulletin.core.operations.periods import PreviewPeriod, SetPeriod, periods_in
 from bulletin.core.operations.table import OPERATOR, ReadLevel
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import OptionType, choice, integer
+from bulletin.transport.endpoints import quote_input
 
 _NEVER: Final = "never"
 
@@ -21,7 +23,13 @@ _LABELS: Final = {
 
 
 def _parse_days(text: str) -> int | str:
-    return text if text == _NEVER else int(integer(PERIOD_DAYS_MIN, PERIOD_DAYS_MAX).parse(text))
+    try:
+        return text if text == _NEVER else int(integer(PERIOD_DAYS_MIN, PERIOD_DAYS_MAX).parse(text))
+    except UsageError:
+        template = N_("{given} is not a period. Type a number of days from {least} to {most}, or never")
+        raise UsageError(
+            template, given=quote_input(text), least=PERIOD_DAYS_MIN, most=PERIOD_DAYS_MAX
+        ) from None
 
 
 @command(
@@ -48,11 +56,11 @@ async def _change(admin: Admin, kind: PeriodKind, days: int | None, *, yes: bool
     admin.require_unambiguous_board()
     current = periods_in(await admin.board.settings(mine=True)).get(kind)
     if days is not None and (current is None or days < current.days):
-        await _confirm(admin, kind, days, yes=yes)
+        await _confirm(admin, kind, days, current, yes=yes)
     await admin.board.ask(SetPeriod(OPERATOR, kind, days))
 
 
-async def _confirm(admin: Admin, kind: PeriodKind, days: int, *, yes: bool) -> None:
+async def _confirm(admin: Admin, kind: PeriodKind, days: int, current: Period | None, *, yes: bool) -> None:
     page = await admin.board.ask(PreviewPeriod(ReadLevel.LINEARIZABLE, kind, days))
     count = page.deleted_posts
     while page.cursor:
@@ -71,7 +79,8 @@ async def _confirm(admin: Admin, kind: PeriodKind, days: int, *, yes: bool) -> N
         days=days,
     )
     consequences = N_("Every member will see a notice. Until the deletion, you can cancel with: {command}")
-    await admin.warn_and_confirm(consequences, yes=yes, command=admin.command("expire", kind, _NEVER))
+    cancel = admin.command("expire", kind, _NEVER if current is None else str(current.days))
+    await admin.warn_and_confirm(consequences, yes=yes, command=cancel)
 
 
 def _show(admin: Admin, kind: PeriodKind, period: Period | None) -> None:

@@ -113,6 +113,11 @@ _NEW_BOARD_LACKS_FILES: Final = N_(
     "them."
 )
 
+_EXPIRY_RESUMES: Final = N_(
+    "The new board has a period after which posts expire, so in seven days it deletes the old ones. Once it "
+    "runs, you can see and change the period with: {command}"
+)
+
 _UNDOES_CHANGES: Final = N_(
     "A restore undoes everything since the backup, including removals, erasures, password changes, "
     "revocations and blocks, so old passwords, tokens and links work again. Repeat those changes as soon as "
@@ -219,6 +224,8 @@ async def restore(
     _print_moved(admin, aside)
     print_next_steps(admin, directory, name, files, uses_etcd=uses_etcd)
     warn_of_old_address(admin, contents.page_url)
+    if contents.has_period:
+        show.notice(_EXPIRY_RESUMES, command=admin.command("expire"))
     missing, fields = contents.missing_files, json_fields(contents)
     show.record(
         directory=str(directory),

@@ -9,7 +9,7 @@ import apsw
 import attrs
 
 from bulletin.core.board.failures import CommandFailed
-from bulletin.core.board.settings import PAGE_URL
+from bulletin.core.board.settings import CHANNEL_DAYS, PAGE_URL, PRIVATE_DAYS
 from bulletin.core.errors import N_
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry
@@ -71,7 +71,8 @@ def copy_and_verify(
         dropped, kept = replay_and_repair(connection, offline_data.entries, repairs)
         contents = _summarise(connection)
         _verify(connection, contents.posts, progress)
-    return connection, attrs.evolve(contents, dropped_rows=dropped, kept=kept)
+        has_period = any(read_setting(connection, days) for days in (PRIVATE_DAYS, CHANNEL_DAYS))
+    return connection, attrs.evolve(contents, dropped_rows=dropped, kept=kept, has_period=has_period)
 
 
 def _replay_for_backup(

@@ -34,6 +34,7 @@ class PostSummary:
     :param may_be_incomplete: whether the copy is of a running server that no quorum confirmed to be current.
     :param migrated_from: the storage format of the original, if it predates levels and the copy has another.
     :param page_url: the address with which the board's links begin, or empty.
+    :param has_period: whether the operator has set a period after which posts expire.
     :param bug: what keeps this version from restoring all of a backup, if anything.
     :param dropped_rows: the names of the unreadable rows that a recovery has left out.
     :param kept: the later changes that a restore has kept, or None if it had no later board.
@@ -45,6 +46,7 @@ class PostSummary:
     may_be_incomplete: bool = False
     migrated_from: int | None = attrs.field(default=None, eq=False)
     page_url: str = attrs.field(default="", eq=False)
+    has_period: bool = attrs.field(default=False, eq=False)
     bug: CommandFailure | RowUnreadable | None = None
     dropped_rows: tuple[str, ...] = ()
     kept: MergeReport | None = attrs.field(default=None, eq=False)

@@ -18,6 +18,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.old_copies import say_old_copies
 from bulletin.core.board.change_rules import SettingChange
 from bulletin.core.board.gates import REVISION
+from bulletin.core.board.handlers.periods import SET_PERIOD, PeriodChange
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
@@ -107,6 +108,17 @@ class BackupCommandTests(OfflineCommandCase):
         for words in (("restore", self.file), ("rescue", "--yes", board.directory)):
             self.assertEqual(await self.start("--data", self.mktemp(), *words, as_json=False)[1], 0)
             self.assertIn(address, self.out.getvalue().decode())
+
+    async def test_restore_warns_if_a_period_will_delete_posts_again(self):
+        for days in None, 30:
+            board, file = BoardWithFiles.new(self), self.mktemp()
+            command = board.core.configure(SettingChange(PAGE_URL, "", "", None))
+            payload = PeriodChange("private", days).pack()
+            board.commit(attrs.evolve(command, kind=SET_PERIOD.kind, payload=payload))
+            board.stop()
+            await self.run_command("--data", board.directory, "backup", file)
+            self.assertEqual(await self.start("--data", self.mktemp(), "restore", file, as_json=False)[1], 0)
+            self.assertEqual(b" expire\n" in self.err.getvalue(), days is not None)
 
     async def test_restore_takes_the_newest_incremental_backup_and_fails_with_a_list_of_missing_files(self):
         board, backups = BoardWithFiles.new(self), self.data / "backups"

@@ -35,6 +35,16 @@ class ExpireTests(ImportCase):
             self.assertEqual(self.run_command("expire", "private", *words), status, self.err)
             self.assertEqual(self.days(), {"private": days, "channels": None}, words)
 
+    def test_advice_for_cancelling_returns_to_the_previous_period(self):
+        for days, previous in ("365", "never"), ("36", "365"):
+            self.run_command("expire", "private", days, "--yes")
+            self.assertIn(f"expire private {previous}", self.err)
+
+    def test_refusal_of_a_period_names_the_word_that_lifts_it(self):
+        for word in "0", "off":
+            error = self.assertRaises(CommandLineError, self.run_command, "expire", "private", word)
+            self.assertIn("never", str(error))
+
     def test_mistyped_periods_are_refused(self):
         for words in ["private", "29"], ["private", "1y"], ["365"], ["all", "365"]:
             self.assertRaises(CommandLineError, self.run_command, "expire", *words, "--yes")
