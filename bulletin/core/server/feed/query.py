@@ -123,9 +123,10 @@ async def list_changes(
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels, query)
     if not query.only_read and await posts.read(new_counts, changes, listeners):
-        # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
-        # A follower's new posts alone cost no more than a page of the history.
-        if changes or not query.unpublished or query.listeners:
+        # Describing only one woken client's new posts costs no more than a page of the history.
+        is_cheap = query.unpublished and not (query.listeners or changes)
+        if not is_cheap:
+            # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
             await Read(Query(ReadLevel.LOCAL), trusted=True)
         if board.applied_state().applied != applied:
             listeners = Listeners(board.settings, credentials, request.time)
@@ -201,7 +202,7 @@ class _ChangedPosts:
             for change in changes
             if change.kind in (Kind.MESSAGE, Kind.EDIT)
         ]
-        # A web role reads quotes and summaries once for all pages. Each follower would read them again.
+        # A web role reads quotes and summaries once for all pages. Each woken client would read them again.
         with_context = not self._query.followed
         # What is left out costs a request from each page that may see it, so the largest audience comes first.
         ranked = [(self._rank(stream, listeners), step) for stream, step in steps]
@@ -239,13 +240,14 @@ class _ChangedPosts:
         audience = listeners.of_channel(stream)
         return len(listeners.users) + 1 if audience is None else len(audience)
 
+    def _posts_max(self, channel: str) -> float:
+        """Return the limit of the reply's new posts. A channel whose posts would exceed it is reported as stale."""
+        if self._query.unpublished:  # A woken client follows few of the channels that it may read.
+            return OWN_POSTS_MAX if channel in self._query.followed else 0
+        return inf if self._query.listeners else OWN_POSTS_MAX
+
     async def _read_new(self, channel: str, after: int, count: int) -> None:
-        query = self._query
-        if query.unpublished:  # A woken client follows few of the channels that it may read.
-            posts_max: float = OWN_POSTS_MAX if channel in query.followed else 0
-        else:
-            posts_max = inf if query.listeners else OWN_POSTS_MAX
-        fits = count < COUNTED_POSTS_MAX and len(self.new) + count <= posts_max
+        fits = count < COUNTED_POSTS_MAX and len(self.new) + count <= self._posts_max(channel)
         found = await self._read_range(channel, after, count) if fits else []
         self.new.extend(found)
         if len(found) < count and self._board.has_channel(channel):
