@@ -5,6 +5,7 @@
     caller     sends requests, and retries them
     reader     follows streams
     wake_ups   asks what has changed in restricted streams
+    barriers   lets the request for a new post skip the read barrier
     streams    identifies a stream
     naming     normalizes the names that users type
 

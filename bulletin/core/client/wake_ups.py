@@ -3,9 +3,6 @@
 A wake-up reaches every subscriber at once, so each client answers it with a single request, whose reply has
 the followed streams' posts. Most wake-ups concern somebody else. So a client that learns nothing about its
 streams asks less and less often. So does one whose replies are slow.
-
-A read barrier would double the request's cost, and a new post needs none. The wake-up's number is the post's
-clock, so the client asks the leader for a local read, and checks that the reply has reached that clock.
 """
 
 from collections.abc import Callable, Iterable
@@ -16,6 +13,7 @@ from math import inf
 from typing import Any, Final
 
 from bulletin.core.board.model import StreamKind
+from bulletin.core.client.barriers import BarrierRule
 from bulletin.core.client.caller import Caller, FinishedCall
 from bulletin.core.client.reader import Reader
 from bulletin.core.client.streams import Stream
@@ -54,30 +52,26 @@ class WakeUps:
         self._caller, self._reader, self._now = caller, reader, now
         self._on_notice, self._on_gap = on_notice, on_gap
         self._cursor = ""
-        self._cursor_clock: int | None = None
-        """The board's clock at the cursor, if the board has told it."""
+        self._barriers: Final = BarrierRule()
+        """It starts by asking for a barrier, so the first request gets a cursor before the first wake-up."""
         self._last_wake_up = 0
         """The clock of the latest restricted post. Beacons repeat it."""
-        self._announced_clock = 0
-        """The highest clock of a post that is still to be asked for, or 0."""
-        self._needs_barrier = True  # The first request gets a cursor for the first wake-up.
-        """Whether a linearizable request is due, because no post's clock can prove that a reply is recent."""
         self._is_asking = False
         self._asked_at, self._pause = -inf, 0.0
 
     def handle_publication(self, publication: Publication) -> None:
         if isinstance(publication, ChangeNotice):
-            self._needs_barrier |= publication.is_wake_up
+            self._barriers.needs_barrier |= publication.is_wake_up
         elif isinstance(publication, Heads):
             for head in publication.heads:
                 if head.stream == WAKE_UP_NAME and head.seq != self._last_wake_up:
                     self._last_wake_up = head.seq
-                    self._announced_clock = max(self._announced_clock, head.seq)
+                    self._barriers.note_post(head.seq)
         self.tick()
 
     def tick(self) -> None:
         """Send the request that a wake-up has made due, unless the previous one was too recent."""
-        is_due = self._needs_barrier or self._announced_clock
+        is_due = self._barriers.needs_barrier or self._barriers.announced_clock
         if self._is_asking or not (is_due and self._caller.token and self._reader.streams):
             return
         now = self._now().monotonic
@@ -88,49 +82,43 @@ class WakeUps:
         self._ask()
 
     def _ask(self) -> None:
-        announced, self._announced_clock = self._announced_clock, 0
-        # Only a post from after the cursor proves that a server is not behind the cursor.
-        is_local = (
-            self._cursor_clock is not None and announced > self._cursor_clock and not self._needs_barrier
-        )
-        self._needs_barrier, self._is_asking, self._asked_at = False, True, self._now().monotonic
+        self._is_asking, self._asked_at = True, self._now().monotonic
         channels = (stream.name for stream in self._reader.streams if stream.kind is StreamKind.CHANNEL)
         request = ListChanges(
-            ReadLevel.LOCAL if is_local else ReadLevel.LINEARIZABLE,
+            self._barriers.begin_request(),
             cursor=self._cursor,
             caches_people=True,
             unpublished=True,
             followed=tuple(islice(channels, FOLLOWED_MAX)),  # The reader fetches the posts of any others.
         )
-        on_reply = partial(self._on_local_reply, announced) if is_local else self._on_reply
-        self._caller.call(request, on_reply, is_for_leader=is_local)
+        is_local = request.level is ReadLevel.LOCAL
+        self._caller.call(request, partial(self._on_reply, is_local=is_local), is_for_leader=is_local)
 
-    def _on_local_reply(self, announced_clock: int, finished: FinishedCall) -> None:
-        changes = finished.outcome
-        if isinstance(changes, Changes) and (changes.cursor_clock or 0) >= announced_clock:
-            self._on_reply(finished)
-        else:  # The server may be behind, so that even its refusal proves nothing.
-            self._is_asking, self._needs_barrier = False, True
-
-    def _on_reply(self, finished: FinishedCall) -> None:
+    def _on_reply(self, finished: FinishedCall, *, is_local: bool) -> None:
         changes, self._is_asking = finished.outcome, False
-        if not isinstance(changes, Changes):
-            # The reader reports such failures, when it polls its streams.
-            self._needs_barrier |= not isinstance(changes, Refusal) or changes.retry_after is not None
+        if isinstance(changes, Changes):
+            if self._barriers.accept(changes):
+                self._handle_changes(changes)
+        elif is_local:  # The server may be behind, so that its refusal proves nothing.
+            self._barriers.needs_barrier = True
+        else:  # The reader reports such failures, when it polls its streams.
+            may_retry = not isinstance(changes, Refusal) or changes.retry_after is not None
+            self._barriers.needs_barrier |= may_retry
             self._pause = PAUSE_SECONDS_MAX
-            return
-        self._cursor_clock = changes.cursor_clock
-        if self._announced_clock <= (changes.cursor_clock or 0):
-            self._announced_clock = 0  # The reply covers the wake-ups that came while it was awaited.
+
+    def _handle_changes(self, changes: Changes) -> None:
+        if self._barriers.announced_clock <= (changes.cursor_clock or 0):
+            self._barriers.announced_clock = 0  # The reply covers the wake-ups that came meanwhile.
         had_cursor, self._cursor = bool(self._cursor), changes.cursor
         events = [event for delivery in changes.deliveries for event in delivery.events]
         heads, notice = _new_heads(events), _change_notice(events, changes.users[0] or "")
         is_concerned = any(
             Stream(head.kind, head.stream) in self._reader.streams for head in (*heads, *notice.heads)
         )
-        for_load = PAUSE_IN_REPLY_TIMES * (self._now().monotonic - self._asked_at)
-        for_others = 0.0 if is_concerned else 2 * self._pause
-        self._pause = min(PAUSE_SECONDS_MAX, max(PAUSE_SECONDS_MIN, for_load, for_others))
+        reply_seconds = self._now().monotonic - self._asked_at
+        backoff = 0.0 if is_concerned else 2 * self._pause
+        pause = max(PAUSE_SECONDS_MIN, PAUSE_IN_REPLY_TIMES * reply_seconds, backoff)
+        self._pause = min(PAUSE_SECONDS_MAX, pause)
         if not notice.is_wake_up:
             self._on_notice(notice)
         for event in _named(events, "post"):

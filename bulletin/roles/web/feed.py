@@ -3,9 +3,7 @@
 The web role has no credentials. Each poll carries those of its listeners, and the servers address the events. A publication
 only makes the next poll come sooner, so a lost one delays an event and loses nothing.
 
-A poll normally waits for a read barrier. The poll for a new post needs none: it asks the leader for a local
-read, and the reply's clock shows whether that server had the post. If it hadn't, the reply is dropped, and a
-poll with a barrier follows.
+A poll waits for a read barrier, unless it is for a new post (:mod:`bulletin.core.client.barriers`).
 
 The more listeners there are, the further apart are the polls. Checking a token costs about a tenth of writing
 to its stream.
@@ -22,6 +20,7 @@ import attrs
 from twisted.internet.defer import Deferred
 
 from bulletin.client.connection import BoardConnection
+from bulletin.core.client.barriers import BarrierRule
 from bulletin.core.client.caller import FinishedCall
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
@@ -155,16 +154,11 @@ class ChangeFeed:
         """The number of pages' streams, by credential and account."""
         self._admissions: list[tuple[str, Deferred[str | None]]] = []
         self._cursor = ""
-        self.clock: int | None = None
-        """The board's Lamport clock at the latest poll, if it is known. Every later post has a higher one."""
+        self._barriers = BarrierRule()
         self.guests: frozenset[str | None] = frozenset()
         """The guests among the listeners of the latest poll, including those whom it has admitted."""
         self._heads: Final[dict[str, int]] = {}
         """The last post of each stream that a publication has announced. Beacons repeat them."""
-        self._announced_clock = 0
-        """The highest clock of a post that was announced since the latest poll began, or 0."""
-        self._needs_barrier = False
-        """Whether the next poll must be linearizable. A new listener's login may be newer than any post."""
         self._polled_at = self._answered_at = float("-inf")
         self._merged_at = float("-inf")
         """When the latest poll for changes other than new posts is or was due."""
@@ -172,6 +166,11 @@ class ChangeFeed:
         self._busy_pause = 0.0
         self._timer: Any = None
         self._is_polling = self._is_stopped = False
+
+    @property
+    def clock(self) -> int | None:
+        """The board's Lamport clock at the latest poll, if it is known. Every later post has a higher one."""
+        return self._barriers.cursor_clock
 
     async def admit(self, credential: str, *, is_urgent: bool = True) -> str | None:
         """Return the user of a credential, or None if the board refuses it. Many streams share one poll for that.
@@ -183,7 +182,7 @@ class ChangeFeed:
             raise Refusal(Code.OVERLOADED)
         admitted: Deferred[str | None] = Deferred()
         self._admissions.append((credential, admitted))
-        self._needs_barrier = True
+        self._barriers.needs_barrier = True  # The login may be newer than any post.
         self._poll_at(self._seconds() + (0 if is_urgent else MERGE_SECONDS))
         return await admitted
 
@@ -197,7 +196,7 @@ class ChangeFeed:
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
-        self._needs_barrier = True
+        self._barriers.needs_barrier = True  # Its admission may have got no answer.
         subscription.cursor = self._cursor
         if subscription.consumer is None:
             self._page_credentials[subscription.credential, subscription.stream.account] += 1
@@ -232,7 +231,7 @@ class ChangeFeed:
                 self._merged_at = max(now, self._merged_at + MERGE_SECONDS)
             self._poll_at(self._merged_at)
         elif isinstance(publication, Published | Heads):
-            self._announced_clock = max(self._announced_clock, _clock_of_post(publication))
+            self._barriers.note_post(_clock_of_post(publication))
             for head in publication.heads if isinstance(publication, Heads) else (publication,):
                 if self._heads.get(head.stream) != head.seq:
                     self._heads[head.stream] = head.seq
@@ -251,9 +250,8 @@ class ChangeFeed:
 
     def _poll(self) -> None:
         now, self._due_at = self._seconds(), float("inf")
-        announced, self._announced_clock = self._announced_clock, 0
         if not (self._subscriptions or self._admissions):
-            self._cursor, self.clock = "", None
+            self._cursor, self._barriers = "", BarrierRule()
             self._heads.clear()
             return
         self._is_polling, self._polled_at = True, now
@@ -266,11 +264,8 @@ class ChangeFeed:
             *(credential for credential, _ in admissions),
         )
         cursor = self._cursor if subscriptions else ""
-        # Only a post from after the previous poll proves that a server is not behind the cursor.
-        is_local = self.clock is not None and announced > self.clock and not self._needs_barrier
-        self._needs_barrier = False
         request = ListChanges(
-            ReadLevel.LOCAL if is_local else ReadLevel.LINEARIZABLE,
+            self._barriers.begin_request(),
             cursor=cursor,
             listeners=credentials,
             present=len(due),
@@ -279,9 +274,8 @@ class ChangeFeed:
             attention=True,
             online=self._online_seconds(now),
         )
-        waiting = [admitted for _, admitted in admissions]
-        polled = partial(self._polled, request, announced, subscriptions, waiting)
-        self._link.call(request, polled, is_for_leader=is_local)
+        polled = partial(self._polled, request, subscriptions, [admitted for _, admitted in admissions])
+        self._link.call(request, polled, is_for_leader=request.level is ReadLevel.LOCAL)
 
     def _online_seconds(self, now: float) -> int:
         unknown = now - self._online_known_at
@@ -292,7 +286,6 @@ class ChangeFeed:
     def _polled(
         self,
         request: ListChanges,
-        announced_clock: int,
         subscriptions: list[Subscription],
         admissions: list[Deferred[str | None]],
         finished: FinishedCall,
@@ -304,9 +297,8 @@ class ChangeFeed:
                 changes if isinstance(changes, Refusal) else Refusal(Code.TIMED_OUT), admissions
             )
             return
-        if request.level is ReadLevel.LOCAL and (changes.cursor_clock or 0) < announced_clock:
+        if not self._barriers.accept(changes):
             # The server may be behind, so its reply must close no stream and move no cursor.
-            self._needs_barrier = True
             self._poll()
             return
         for subscription in subscriptions[: request.present]:
@@ -314,7 +306,7 @@ class ChangeFeed:
         events = sum(len(delivery.events) for delivery in changes.deliveries)
         self._busy_pause = min(BUSY_POLL_SECONDS_PER_EVENT * (events - 1), BUSY_POLL_SECONDS_MAX)
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
-        self._answered_at, self.clock = self._seconds(), changes.cursor_clock
+        self._answered_at = self._seconds()
         self.guests = frozenset(map(changes.users.__getitem__, changes.guests))
         if request.online and changes.has_member:
             self._online_known_at = self._polled_at
