@@ -319,6 +319,7 @@ class ChangeFeed:
     def _poll_failed(self, refusal: Refusal, admissions: list[Deferred[str | None]]) -> None:
         if refusal.retry_after is None:
             self._cursor = ""  # the same request would fail again
+        self._barriers.needs_barrier = True  # The poll may have been a new listener's first.
         self._poll_at(self._seconds() + MERGE_SECONDS)
         self.broadcast(encode_event("lost", {}))
         for subscription in self._subscriptions:

@@ -6,6 +6,7 @@ from bulletin.core.operations.feed import ListChanges
 from bulletin.core.operations.table import ReadLevel
 from bulletin.core.wire import publications
 from bulletin.roles.web.feed import IDLE_POLL_SECONDS, MERGE_SECONDS
+from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.roles.web.feed_case import FeedTestCase
 from tests.support.board_size import on_three_servers
 
@@ -73,6 +74,16 @@ class LocalPollTests(FeedTestCase):
         self.say(self.ana, "aviso")
         self.relay(0)
         self.assertEqual(self.open(self.ana).status, 200)
+        self.assertEqual((self.posts(self.stream), set(self.polls)), (["aviso"], {WITH_BARRIER}))
+
+    def test_failed_poll_is_repeated_with_a_barrier(self):
+        """It may have been the first to check a new listener's login, which can be newer than the post."""
+        self.sockets.silent.add("tcp://127.0.0.1:5555")
+        self.pass_time(IDLE_POLL_SECONDS - MERGE_SECONDS + REQUEST_TIMEOUT_SECONDS + 0.2)
+        self.assertEqual(self.stream.events[-1][0], "lost")
+        self.sockets.silent.clear()
+        self.say(self.ana, "aviso")
+        self.relay()
         self.assertEqual((self.posts(self.stream), set(self.polls)), (["aviso"], {WITH_BARRIER}))
 
     @on_three_servers
