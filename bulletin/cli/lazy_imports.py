@@ -32,12 +32,14 @@ def make_imports_lazy() -> None:
         sys.set_lazy_imports("all")
 
 
-def _may_be_lazy(importer: str, imported: str, _names: tuple[str, ...] | None) -> bool:
+def _may_be_lazy(importer: str | None, imported: str, _names: tuple[str, ...] | None) -> bool:
     """Leave the libraries as they are, because some rely on the side effects of their imports.
 
     Python also asks about ``lazy import`` statements, which the standard library uses.
+
+    :param importer: None for code that belongs to no module, as in ``exec``.
     """
-    package = importer.partition(".")[0]
+    package = (importer or "").partition(".")[0]
     if package == "bulletin":
         return not imported.startswith("encodings.")  # `bulletin.core.codec` loads a codec in advance
     return package in sys.stdlib_module_names

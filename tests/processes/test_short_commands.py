@@ -129,6 +129,10 @@ class ShortCommandTests(SynchronousTestCase):
         ended = self.lazily("from bulletin.core.board.state_machine import StateMachine; StateMachine")
         self.assertStartsWith(ended.stderr.splitlines()[-1], "ImportError: the state machine")
 
+    def test_code_without_a_module_can_import(self):
+        """Libraries and debuggers run such code."""
+        self.assertEqual(self.lazily("exec('import csv; print(csv.__name__)', {})").stdout, "csv\n")
+
     def test_tables_of_all_operations_are_the_same_as_with_eager_imports(self):
         for module, tables in (
             ("bulletin.core.operations.english", "[FIELDS, SETTINGS, VALUES]"),
