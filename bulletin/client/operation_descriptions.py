@@ -11,6 +11,7 @@ import attrs
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import Post
 from bulletin.core.operations import complete_table, erasure, imports
+from bulletin.core.operations.feed import LinesField
 from bulletin.core.operations.table import OPERATIONS_BY_NAME, Operation
 from bulletin.core.operations.webhooks import PublishByWebhook
 from bulletin.core.wire.fields import Field, Schema
@@ -58,7 +59,7 @@ def documentation(cls: type, fields: Schema) -> tuple[str, dict[str, str]]:
 def wire_type(cls: type, attribute: str, field: Field) -> Any:
     """Return the type of the value that is sent for an attribute of ``cls``."""
     declared = attrs.fields_dict(cls).get(attribute)
-    if declared is None or field.name == "ouvintes":  # that list is sent as lines of text
+    if declared is None or isinstance(field, LinesField):
         return int if field.number else bool if field.default is False else str
     kind = get_args(declared.type)[0] if get_origin(declared.type) is Annotated else declared.type
     if get_origin(kind) in (Union, UnionType) and not field.always and kind != Value:  # None is omitted

@@ -28,6 +28,14 @@ class ApiTests(CoreCommandTestCase):
         self.api("vote", "channel=geral", f"seq={seq}", "options:=[2]")
         self.assertEqual(self.api("history", "channel=geral")["messages"][0]["poll"]["counts"], [0, 1])
 
+    def test_list_that_is_sent_as_lines_is_typed_as_a_text(self):
+        self.api("channel", "channel=nosso", "private=true")
+        cursor = self.api("changes")["cursor"]
+        self.api("publish", "channel=nosso", "message=oi")
+        reply = self.api("changes", f"cursor={cursor}", "unpublished=true", "followed=geral\nnosso")
+        events = [event for delivery in reply["deliveries"] for event in delivery["events"]]
+        self.assertEqual([event["post"]["message"] for event in events], ["oi"])
+
     def test_value_gets_the_type_of_its_setting(self):
         for setting in "topic", "keep_days":
             self.api("set", "channel=geral", f"setting={setting}", "value=30")

@@ -34,16 +34,18 @@ NAME_PREFIX: Final = "@"
 _LINES: Final = validation.Text(768 * KIB, forbidden=re.compile(r"[\x00-\x09\x0b-\x1f]"))
 
 
-def _lines_field(names: str, most: int) -> Field:
-    """Declare a list that is sent as the lines of one text. A long list would exceed the values of a request."""
+class LinesField(Field):
+    """A list that is sent as the lines of one text. A long list would exceed the values of a request."""
 
-    def read(raw: object, field: str) -> tuple[str, ...]:
+    def __init__(self, names: str, lines_max: int) -> None:
+        super().__init__(names, self._split, (), pack="\n".join)
+        self._lines_max: Final = lines_max
+
+    def _split(self, raw: object, field: str) -> tuple[str, ...]:
         lines = tuple(_LINES(raw, field).split("\n"))
-        if len(lines) > most:
+        if len(lines) > self._lines_max:
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
         return lines
-
-    return Field(names, read, (), pack="\n".join)
 
 
 def _users(raw: object, field: str) -> tuple[str | None, ...]:
@@ -122,7 +124,7 @@ class ListChanges(Query[Changes]):
 
     user: Annotated[str, OPTIONAL_USER] = ""
     cursor: Annotated[str, Field("cursor", validation.name, "")] = ""
-    listeners: Annotated[tuple[str, ...], _lines_field("ouvintes listeners", LISTENERS_MAX)] = ()
+    listeners: Annotated[tuple[str, ...], LinesField("ouvintes listeners", LISTENERS_MAX)] = ()
     present: Annotated[int, number_field("presentes present", 0, PRESENT_MAX, 0)] = 0
     only_read: Annotated[bool, Field("so_lido only_read", is_true, default=False)] = False
     reaction_counts: Annotated[bool, Field("contagens_reacoes reaction_counts", is_true, default=False)] = (
@@ -131,7 +133,7 @@ class ListChanges(Query[Changes]):
     caches_people: Annotated[bool, Field("cache_pessoas caches_people", is_true, default=False)] = False
     attention: Annotated[bool, Field("atencao attention", is_true, default=False)] = False
     unpublished: Annotated[bool, Field("nao_publicadas unpublished", is_true, default=False)] = False
-    followed: Annotated[tuple[str, ...], _lines_field("followed", FOLLOWED_MAX)] = ()
+    followed: Annotated[tuple[str, ...], LinesField("followed", FOLLOWED_MAX)] = ()
     online: Annotated[int, number_field("online", 0, ONLINE_SECONDS_MAX, 0)] = 0
 
     def is_free_without_login(self) -> bool:
