@@ -363,6 +363,8 @@ class LessonTests(PartialCase):
         self.teacher.press("Clocks")
         self.board.run_client("ana")
         student.find("[data-client=ana] [data-rule=none]")
+        events = json.loads(self.board.call("/api/laboratory")[1])["events"]
+        self.assertIn("forward", {event["kind"] for event in events if event["group"] == "posts"})
 
     def part_7_the_end(self):
         teacher, downloads = self.teacher, self.folder / "downloads"

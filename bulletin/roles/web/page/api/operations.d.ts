@@ -215,7 +215,7 @@ declare namespace Requests {
     & May<'cache_pessoas' | 'caches_people', boolean>
     & May<'atencao' | 'attention', boolean>
     & May<'nao_publicadas' | 'unpublished', boolean>
-    & May<'followed', string[]>
+    & May<'followed', string>
     & May<'online', number>;
   type Channel =
     & May<'user', string>
