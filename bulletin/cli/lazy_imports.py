@@ -7,7 +7,10 @@ from typing import Final
 from bulletin.cli.catalogue import ADMIN_ENTRIES, ENTRIES
 
 _LONG_RUNNING: Final = [ENTRIES[name] for name in ("start", "chat", "tail", "clocks", "export")]
-"""After an upgrade, these would load the new version's modules into the old one."""
+"""These commands import everything at their start, because the program may be upgraded while they run.
+
+A lazy import would then load a module of the new version into the old process.
+"""
 
 _EAGER_NAMES: Final = frozenset(
     {
@@ -20,7 +23,8 @@ _EAGER_NAMES: Final = frozenset(
 def is_short_command(words: Iterable[str]) -> bool:
     """Return whether a command line surely runs a short command.
 
-    Every word counts, because finding the command's name among the options would load the client.
+    Any word that is in `_EAGER_NAMES` rules that out, even if it is only an argument. Finding the command's
+    real name among the options would take the parser, which loads the client.
     """
     return _EAGER_NAMES.isdisjoint(word.strip().lower() for word in words)
 
@@ -33,9 +37,9 @@ def make_imports_lazy() -> None:
 
 
 def _may_be_lazy(importer: str | None, imported: str, _names: tuple[str, ...] | None) -> bool:
-    """Leave the libraries as they are, because some rely on the side effects of their imports.
+    """Return whether an import may be lazy. A library's may not, because some rely on their side effects.
 
-    Python also asks about ``lazy import`` statements, which the standard library uses.
+    The standard library is exempt, because Python also asks this filter about its ``lazy import`` statements.
 
     :param importer: None for code that belongs to no module, as in ``exec``.
     """

@@ -201,7 +201,8 @@ async def restore(
     )
     if replaces_board and not allow_missing:
         await check_attachments(admin, path)
-    # With later data, the question waits for the draft, because only the merge finds out what it keeps.
+    # If there is data from after the backup, the question comes once the draft of the new board is written.
+    # Only then is it known which later changes the restore keeps.
     if later is None and old:
         await _confirm_restore(admin, [show.translate(_UNDOES_CHANGES)], data, yes=yes)
     elif later is None:

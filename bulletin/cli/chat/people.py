@@ -72,7 +72,7 @@ class People:
         return settings
 
     def _announce_periods(self, settings: dict[str, Any]) -> None:
-        """Tell the user, once in a session, of each of the operator's periods that has yet to take effect."""
+        """Announce, once in a session, each period for expiring posts that has yet to take effect."""
         for kind, period in periods_in(settings).items():
             if period.start > self._renderer.now().wall and (kind, period) not in self._announced_periods:
                 self._announced_periods.add((kind, period))

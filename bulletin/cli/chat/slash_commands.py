@@ -157,7 +157,8 @@ async def channels(session: Session) -> None:
         kind = session.show.group_label(name) or private
         notes[name] = f"{kind}, {notes[name]}" if name in notes else kind
     for name, title in session.show.spaces.titles.items():
-        if name not in session.show.spaces.channels:  # A path has the title already.
+        # A channel in a space is listed as SPACE/TITLE, which shows its title already.
+        if name not in session.show.spaces.channels:
             notes[name] = f"{quoted(title)}, {notes[name]}" if name in notes else quoted(title)
     _print_names(session, readable, notes)
     if not readable and session.show.settings.get(GUEST):

@@ -281,7 +281,7 @@ class Exporter:
             html.write(page.end(self._host.now().wall).encode())
 
     async def _posts(self, conversation: Conversation) -> AsyncIterator[Published]:
-        """Yield all posts, oldest first. A channel's include those that have expired since an earlier export."""
+        """Yield all posts, oldest first, including channel posts that expired after an earlier export."""
         board = self._host.board
         board.link.reader.skips_bulk_deleted = False  # an earlier export may have their attachments
         read = partial(board.inbox if conversation.private else board.history, conversation.name)
@@ -299,7 +299,10 @@ class Exporter:
             page = await read(since=conversation.cursor(page.posts[-1]), limit=PAGE_POSTS_MAX)
 
     async def _private_messages(self, conversation: Conversation) -> AsyncIterator[Published]:
-        """Like `_posts`, but with the expired messages. The board doesn't say which those are, only omits them."""
+        """Like `_posts`, but add the private messages that have expired since an earlier export.
+
+        The board doesn't say which messages have expired. So they are the exported ones that it now omits.
+        """
         current = [post async for post in self._posts(conversation)]
         clocks = {post.clock for post in current}
         expired = [post for post in self._exported_posts(conversation, inf) if post.clock not in clocks]

@@ -44,11 +44,17 @@ POLL_SECONDS_MIN: Final = 0.002
 """The shortest time between two polls, so that the posts of a burst share one."""
 
 POLL_SECONDS_PER_LISTENER: Final = 0.0001
-"""Polls are also at least this far apart, which is about three times what a write to a stream costs."""
+"""Two polls are also at least this far apart, multiplied by the number of listeners.
+
+That is about three times as long as it takes to write to all their streams.
+"""
 
 BUSY_POLL_SECONDS_PER_EVENT: Final = 0.004
 BUSY_POLL_SECONDS_MAX: Final = 0.05
-"""Each event after a poll's first delays the next poll, so that more posts share that poll and its writes."""
+"""The pause before the next poll for each event beyond a poll's first, and the longest such pause.
+
+On a busy board, more posts then share one poll, and one write to each stream.
+"""
 
 CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
@@ -90,7 +96,7 @@ def _clock_of_post(publication: Published | Heads) -> int:
     """Return the Lamport clock of the post that a publication announces, or 0 if it doesn't tell one."""
     if isinstance(publication, Published):
         return publication.clock
-    # The number in any other head is a ``seq``.
+    # Only the wake-up head carries a clock. The number in any other head is a post's ``seq``.
     return next((head.seq for head in publication.heads if head.stream == WAKE_UP_NAME), 0)
 
 
@@ -196,7 +202,8 @@ class ChangeFeed:
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
-        self._barriers.needs_barrier = True  # Its admission may have got no answer.
+        # The poll that should have checked this listener's login may have got no answer.
+        self._barriers.needs_barrier = True
         subscription.cursor = self._cursor
         if subscription.consumer is None:
             self._page_credentials[subscription.credential, subscription.stream.account] += 1

@@ -10,7 +10,10 @@ import { fromBounds, overlaps } from '../model/ranges.js';
 import { resolveAddress } from './address.js';
 
 const KEPT_MAX = 1000; // more than a conversation can show
-/** A preview shows far less. Parsing long posts whole would let a few short links freeze the page. */
+/**
+ * How much of a post is kept, which is far more than a preview shows. Parsing long posts whole would let a
+ * few short links freeze the page.
+ */
 const CHARACTERS_MAX = 2000;
 
 /** @typedef {{name: string, post: number, chain?: boolean}} Target Where a link leads. */
@@ -52,7 +55,10 @@ export class LinkedPosts {
   /** @param {Target} target */
   needsRead = (target) => !this.#entries.has(keyOf(target));
 
-  /** @param {Target} target Returns its post, if that was read, and is neither deleted nor expired. */
+  /**
+   * Returns the post that a link leads to, if it was read, and is neither deleted nor expired.
+   * @param {Target} target
+   */
   get(target) {
     const post = this.#entries.get(keyOf(target))?.post;
     return !post || post.deleted || this.store.isExpired(post) ? undefined : post;
@@ -65,7 +71,11 @@ export class LinkedPosts {
   async read(target, isWanted) {
     if (!this.needsRead(target)) return;
     const [key, { name, post: number }] = [keyOf(target), target];
-    /** @type {{target: Target, post?: Post}} A change during the request replaces or drops it. */
+    /**
+     * If the post changes during the request, `follow` replaces or drops this entry, and the reply is
+     * ignored.
+     * @type {{target: Target, post?: Post}}
+     */
     const entry = { target };
     this.#entries.set(key, entry);
     for (const old of [...this.#entries.keys()].slice(0, -KEPT_MAX)) this.#entries.delete(old);

@@ -70,9 +70,16 @@ export class Store {
   details = new Map();
   /** @type {Set<string>} The user's saved posts, by `itemKey` of later.js. */
   saved = new Set();
-  /** @type {Replies.SavedItem[] | undefined} The same, the latest saved first. The offline copy lacks them. */
+  /**
+   * The saved items behind `saved`, the most recently saved first. The offline copy lacks them.
+   * @type {Replies.SavedItem[] | undefined}
+   */
   savedItems;
-  /** @type {Map<string, Replies.ScheduledPost>} The posts' reminders, by that key. An unsaved post's stays. */
+  /**
+   * The reminders about posts, by `itemKey`. A reminder stays here after its post is unsaved, so that saving
+   * the post again can restore it.
+   * @type {Map<string, Replies.ScheduledPost>}
+   */
   reminders = new Map();
   /** @type {Replies.ScheduledPost[]} The user's scheduled posts and reminders, the earliest first. */
   scheduled = [];
@@ -243,7 +250,11 @@ export class Store {
     this.details.set(channel, { moderators: moderatorsIn(settings), pins, allowsAnonymous });
   };
 
-  /** @param {Post} post The board deletes it within a day. No event says so for a private message. */
+  /**
+   * Whether a post is older than the operator's period. The board deletes such a post within a day, and for a
+   * private message no event says so.
+   * @param {Post} post
+   */
   isExpired = ({ channel, recebido: received }) =>
     received < Date.now() / 1000 - DAY_SECONDS * periodDays(this.settings, !channel || this.groups.has(channel));
 
@@ -252,7 +263,8 @@ export class Store {
   dropExpired() {
     for (const [name, post] of this.latest) if (this.isExpired(post)) this.latest.delete(name);
     for (const excerpt of this.recent.places.values()) {
-      // `refill` takes a new array for a sign of an event.
+      // Keep the array unless a post has expired. `refill` takes a new array to mean that an event has
+      // arrived, and then discards its reply.
       if (excerpt.items.some(this.isExpired)) excerpt.items = excerpt.items.filter((post) => !this.isExpired(post));
       excerpt.roots &&= excerpt.roots.filter((post) => !this.isExpired(post));
     }
@@ -398,7 +410,10 @@ export class Store {
     toggle(this.joined, channel, isMember && !isPrivate);
   };
 
-  /** What is unread in a channel depends on its kind, on whether the user is in it, and on the board's purpose. */
+  /**
+   * Returns a text that changes whenever the unread posts must be counted again. What is unread in a channel
+   * depends on its kind, on whether the user is in it, and on the board's purpose.
+   */
   #kinds() {
     const notifying = [...this.levels].filter(([, level]) => level !== MUTED).map(([channel]) => channel);
     const memberships = this.hasJoining ? [this.joined, this.forEverybody, notifying] : [];
@@ -576,7 +591,10 @@ export class Store {
   isJoinable = (channel = '') =>
     this.hasJoining && this.channels.has(channel) && !this.secret.has(channel) && !this.forEverybody.has(channel);
 
-  /** Whether only posts for the user count in a channel. Choosing to be notified there is like joining it. */
+  /**
+   * Whether the user is outside a joinable channel, where only the posts that are meant for them count as
+   * unread. Choosing to be notified there is like joining it.
+   */
   isOutside = (channel = '') =>
     this.isJoinable(channel) && !this.joined.has(channel) && (this.levels.get(channel) ?? MUTED) === MUTED;
 

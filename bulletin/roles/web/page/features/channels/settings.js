@@ -144,7 +144,8 @@ export class Settings {
     const name = this.board.shown(`#${channel}`);
     const texts = { title: say('saveQuestion', { name }), help, button: say('save') };
     question({ ...texts, details, send, focusesCancel: true, isDestructive: true });
-    // The form lost the focus while the board was asked, and `attempt` can return it only after the question.
+    // The form lost the focus while it waited for the preview. `attempt` gives the focus back when this
+    // function returns, which works only once the question has closed.
     await new Promise((resolve) => find('question').addEventListener('close', resolve, { once: true }));
   }
 

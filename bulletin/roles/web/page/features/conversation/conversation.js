@@ -233,7 +233,10 @@ export class Conversation {
     });
   }
 
-  /** Scrolls to the reader's name, if the view opens at a post that has it below the screen. No other post is skipped. */
+  /**
+   * If the view opens at a long post that mentions the reader below the screen, scrolls down to their name.
+   * This applies only to the linked or first unread post, so that no other post is skipped.
+   */
   #showMention(linked) {
     const { board, reading } = this;
     const seq = linked ?? this.posts.items.find((post) => board.unread.has(post))?.seq;

@@ -33,13 +33,21 @@ const say = sentenceTable({
  * @property {import('../../state/loader.js').Loader} loader
  */
 
-/** @param {Store} board Announces the periods that have yet to take effect. Closing that lasts until one changes. */
+/**
+ * Shows a notice about the periods that have yet to take effect. Once the user has closed it, it returns only
+ * for a period with a new start.
+ * @param {Store} board
+ */
 function updateNotice({ settings, user }) {
   const waiting = /** @type {const} */ (['prazo_privadas', 'prazo_canais'])
     .map((name) => ({ name, days: settings[name] ?? 0, start: settings[`${name}_desde`] ?? 0 }))
     .filter(({ start }) => 1000 * start > Date.now());
   const key = `${NOTICE}/${user}`;
-  /** @type {number[]} A longer period keeps its start, and needs no new notice. */
+  /**
+   * The starts of the periods whose notice was closed. A period that is made longer keeps its start, so it
+   * gets no new notice.
+   * @type {number[]}
+   */
   const closed = JSON.parse(local.get(key) ?? '[]');
   if (waiting.every(({ start }) => closed.includes(start))) return void find(NOTICE)?.remove();
   const sentences = waiting.map(({ name, days, start }) =>
@@ -82,11 +90,11 @@ function dropExpired({ board, conversation, search, loader }) {
   search.results = search.results.filter(isKept);
   search.closeMatches = search.closeMatches.filter(isKept);
   search.show();
-  // An unread message may be older than the last one of its conversation.
+  // Unread private messages may have expired even if their conversation's last one hasn't, so count again.
   const hasUnread = [...board.unread.posts.keys()].some((name) => name[0] === '@' && board.unread.count(name));
   if (hasUnread && !board.isOffline) loader.recountSoon();
   board.dropExpired();
-  // The list of saved posts follows this too, and the offline copy is saved.
+  // This event also updates the list of saved posts, and saves the offline copy.
   board.signal({ event: 'reloaded', streams: showsExpired && !board.isOffline ? [''] : [] });
 }
 
@@ -96,7 +104,7 @@ export function followPeriods(page) {
   const sweep = () => {
     updateNotice(board);
     if ([true, false].every((isPrivate) => periodDays(board.settings, isPrivate) === Infinity)) return;
-    page.conversation?.show(); // a wait may just have ended
+    page.conversation?.show(); // a period may just have taken effect
     dropExpired(page);
   };
   board.describePeriod = (name) => describePeriod(page, name);
