@@ -23,7 +23,8 @@ NEAR_MAX: Final = 300
 
 _PERIOD_NOTICES: Final = {
     PeriodKind.PRIVATE: N_(
-        "From {date} on, private messages and group messages older than {days} days will be permanently deleted."
+        "From {date} on, private messages and group messages older than {days} days will be permanently "
+        "deleted."
     ),
     PeriodKind.CHANNELS: N_(
         "From {date} on, posts in all channels older than {days} days will be permanently deleted."

@@ -117,7 +117,7 @@ class Retention:
         if head is None or channel in board.settings.trash.hidden:
             return 0  # It was deleted after the scan began, or is in the trash, where retention pauses.
         gone = board.settings.posts.purged_seq(channel)
-        # Only the channel's own limits. `PeriodScan` enforces the operator's, which waits after a gap in the date.
+        # Not `retention_limits`: the operator's period must wait after a gap, so `PeriodScan` enforces it.
         days, posts_max = board.settings.get(KEEP_DAYS, channel), board.settings.get(KEEP_POSTS, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)

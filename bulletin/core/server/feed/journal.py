@@ -71,7 +71,10 @@ _OF_PROFILE: Final = frozenset({PASSWORD, DISPLAY_NAME, PROFILE, MAY_INVITE, GUE
 _BULKY: Final = frozenset(
     {READ_POSITION, READ_GENERATION, FOLLOWING, THREAD_READ, MARKED_UNREAD, REACTION, VOTE, *QUESTION_STATE}
 )
-"""Deleting a channel or purging inboxes can remove more of these than the journal holds. No listener needs them."""
+"""Deleting a channel or purging inboxes can remove more of these than the journal holds.
+
+No listener needs them.
+"""
 
 
 class Kind(IntEnum):  # A plain Enum computes its hash in Python.

@@ -103,7 +103,8 @@ export function followPeriods(page) {
   const { board } = page;
   const sweep = () => {
     updateNotice(board);
-    if ([true, false].every((isPrivate) => periodDays(board.settings, isPrivate) === Infinity)) return;
+    const shortest = Math.min(periodDays(board.settings, true), periodDays(board.settings, false));
+    if (shortest === Infinity) return; // no period is in effect
     page.conversation?.show(); // a period may just have taken effect
     dropExpired(page);
   };
