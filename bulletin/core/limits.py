@@ -54,7 +54,7 @@ HANDLE_CHARACTERS_MAX: Final = 32
 
 PROFILE_LINE_BYTES_MAX: Final = 160
 AWAY_DAYS_MAX: Final = 366
-"""The maximum length of a profile's "about" line and of its absence note, and how far ahead an absence may end."""
+"""The maximum length of a profile's "about" line and absence note, and how far ahead an absence may end."""
 
 PHOTO_BYTES_MAX: Final = 48 * KIB
 """The size of a profile photo. It fits into one piece of an upload."""

@@ -2,7 +2,8 @@
 
 A barrier doubles the request's cost, and the request for a new post needs none. A publication tells the
 post's clock, so the request can be a local read. If the reply has reached that clock, its server had applied
-the post, and every removal and logout before it. Otherwise the reply is dropped, and a barrier follows.
+the post, and every removal and logout before it. Otherwise the reply is dropped, and the request is repeated
+with a barrier.
 """
 
 from bulletin.core.operations.feed import Changes
@@ -27,14 +28,18 @@ class BarrierRule:
 
     def begin_request(self) -> ReadLevel:
         """Return the level of the request that is about to be sent. A local one should go to the leader."""
-        # Only a post from after the cursor proves that a server is not behind the cursor.
+        # A local read needs a post that is newer than the cursor. A server that has reached that post can't
+        # be behind the cursor.
         has_new_post = self.cursor_clock is not None and self.announced_clock > self.cursor_clock
         self._required_clock = self.announced_clock if has_new_post and not self.needs_barrier else 0
         self.announced_clock, self.needs_barrier = 0, False
         return ReadLevel.LOCAL if self._required_clock else ReadLevel.LINEARIZABLE
 
     def accept(self, changes: Changes) -> bool:
-        """Note the reply and return True, unless its server may be behind. Then ask again."""
+        """Note a reply and return True, or return False if its server may be behind.
+
+        After False, the caller must drop the reply and ask again.
+        """
         if (changes.cursor_clock or 0) < self._required_clock:
             self.needs_barrier = True
             return False

@@ -1,8 +1,9 @@
 """Asks ``changes`` after a wake-up, and turns the reply into the posts and notices that were not published.
 
-A wake-up reaches every subscriber at once, so each client answers it with a single request, whose reply has
-the followed streams' posts. Most wake-ups concern somebody else. So a client that learns nothing about its
-streams asks less and less often. So does one whose replies are slow.
+A *wake-up* is published in place of a post or a change that not everybody may read, and names neither the
+post nor its channel. It reaches every subscriber at once, so each client answers it with a single request.
+The reply has the new posts of all streams that the client follows. Most wake-ups concern somebody else. So a
+client that learns nothing about its streams asks less and less often. So does one whose replies are slow.
 """
 
 from collections.abc import Callable, Iterable
@@ -35,7 +36,7 @@ A busy board then gets fewer requests, each for more posts.
 
 
 class WakeUps:
-    """Keeps a `Reader` current on restricted streams. Without a token there are none, and it asks nothing.
+    """Keeps a `Reader` current on restricted streams. Without a token it can read none, so nothing is asked.
 
     :param on_notice: gets each post, head list and change notice, as if it had been published.
     :param on_gap: is called when the board can't tell all that has changed.
@@ -122,7 +123,8 @@ class WakeUps:
         if not notice.is_wake_up:
             self._on_notice(notice)
         for event in _named(events, "post"):
-            with suppress(Refusal):  # Its head makes the reader fetch a placeholder.
+            # If a post can't be decoded, its head below makes the reader fetch a placeholder for it.
+            with suppress(Refusal):
                 self._on_notice(read_flat(event["post"]))
         for head in heads:
             self._reader.note_head(Stream(head.kind, head.stream), head.seq, is_published=False)

@@ -1,6 +1,7 @@
 """The events in the reply of ``changes``. They are plain dictionaries at run time, since the feed is a hot path.
 
-A text in ``Annotated`` is the key's English name. A class there describes the keys of a nested map.
+In ``Annotated``, a string is the key's English name, and a class describes the keys of a nested map.
+``docs/reference/protocol.md`` describes each event for clients.
 """
 
 from typing import Annotated, Any, Literal, NotRequired, Required, TypedDict
@@ -18,18 +19,21 @@ class PostEvent(TypedDict):
     event: Literal["post", "edit"]
     post: Annotated[dict[str, Any], Published]
     attention: NotRequired[int]
-    """The flags for a reader with default settings."""
+    """Flags that say whether the post is for the reader and notifies them, if they have default settings."""
     quoted: NotRequired[Annotated[dict[str, Any], Published]]
     summary: NotRequired[Annotated[dict[str, Any], ThreadSummary]]
     question: NotRequired[Annotated[dict[str, Any], Published]]
-    """With an asker's follow-up: an excerpt of the question. ``summary`` counts the follow-up."""
+    """An excerpt of the question, if the post is a *follow-up*: a reply by the person who asked it.
+
+    ``summary`` then already counts this reply.
+    """
     outdated: NotRequired[bool]
-    """A busy board could not find out whether this is a follow-up."""
+    """The post may be a follow-up, but the board was too busy to add ``question`` and ``summary``."""
     people: NotRequired[list[Annotated[dict[str, Any], Profile]]]
 
 
 class AttentionEvent(TypedDict):
-    """Replaces the flags of the posts with these clocks."""
+    """Replaces `PostEvent.attention` of the posts with these clocks, for readers whose flags differ."""
 
     event: Literal["attention"]
     attention: int
@@ -59,7 +63,10 @@ class VotesEvent(TypedDict):
 
 
 class ThreadEvent(TypedDict):
-    """The user's state of the thread that begins at ``seq``. 0 stands for the list of threads."""
+    """The user's state of the thread that begins at ``seq``.
+
+    A ``seq`` of 0 means the channel's list of threads.
+    """
 
     event: Literal["thread"]
     channel: str
@@ -80,7 +87,7 @@ class ChannelEvent(TypedDict, total=False):
     seq: int
     apagado_ate: int
     importado_ate: Annotated[int, "imported_up_to"]
-    """The last imported post. Those come without events of their own."""
+    """The ``seq`` of the last imported post. Imported posts have no events of their own."""
     em_massa: list[int]
     settings: Annotated[dict[str, Any], ChannelSettings]
 
@@ -93,7 +100,7 @@ class CreatedEvent(TypedDict):
 
 
 class StaleEvent(TypedDict):
-    """The reply omits posts of a channel, or without one, private messages."""
+    """The reply omits some posts of ``channel``. Without ``channel``, it omits some private messages."""
 
     event: Literal["stale"]
     channel: NotRequired[str]
@@ -101,21 +108,28 @@ class StaleEvent(TypedDict):
 
 
 class PeopleEvent(TypedDict):
-    """New or changed people. Listeners that cache people get profiles."""
+    """New or changed people.
+
+    Each is a `Profile` if the request has ``caches_people``, and otherwise a `Person`.
+    """
 
     event: Literal["people"]
     people: list[Annotated[dict[str, Any], Profile, Person]]
 
 
 class StrangersEvent(TypedDict):
-    """Only the ``name`` of new or changed people who are not near the listener."""
+    """New or changed people, with only their ``name``.
+
+    On a large board, this replaces ``people`` for newcomers, and for those who share no conversation with the
+    listener.
+    """
 
     event: Literal["strangers"]
     people: list[Annotated[dict[str, Any], Profile]]
 
 
 class ErasedEvent(TypedDict):
-    """People were erased. Only those who know a name recognise its hash."""
+    """People were erased. The event has hashes of their names, which only those who know a name recognise."""
 
     event: Literal["erased"]
     fingerprints: list[int]

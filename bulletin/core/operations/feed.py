@@ -35,7 +35,10 @@ _LINES: Final = validation.Text(768 * KIB, forbidden=re.compile(r"[\x00-\x09\x0b
 
 
 class LinesField(Field):
-    """A list that is sent as the lines of one text. A long list would exceed the values of a request."""
+    """A list that is sent as the lines of one text.
+
+    As an array, a long list would exceed the limit on the number of values in a request.
+    """
 
     def __init__(self, names: str, lines_max: int) -> None:
         super().__init__(names, self._split, (), pack="\n".join)
@@ -117,7 +120,8 @@ class ListChanges(Query[Changes]):
     :param reaction_counts: whether ``reactions`` events have the counts, which keep a summary of reactions exact.
     :param caches_people: whether the listeners look people up on demand, instead of holding the whole list.
     :param attention: whether the listeners are told which posts are for them, and which notify.
-    :param unpublished: whether only what wake-ups stand for is wanted. A channel's new posts are then ``stale``.
+    :param unpublished: whether to return only the changes for which a wake-up was published instead. A
+        channel with new posts then gets a ``stale`` event in place of those posts.
     :param followed: with ``unpublished``, the channels whose new posts are wanted all the same, one on each line.
     :param online: asks who was announced as online in this many seconds, without a publication.
     """

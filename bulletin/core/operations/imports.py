@@ -93,7 +93,7 @@ class ImportUser(Write[Noted]):
 @operation("importar canal", "import_channel", budget=budgets.WRITE)
 @value
 class ImportChannel(Write[Noted]):
-    """A request to create a channel for ``total`` imported posts, with its members. One may be its ``owner``."""
+    """A request to create a channel for ``total`` imported posts, with its members and ``owner``."""
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, CHANNEL]
@@ -149,7 +149,8 @@ class ImportProgress(Reply):
     :param locked: the imported users, from any source, who have not chosen a password yet.
     :param erased: the erased users, whom an import must not bring back.
     :param unused: the existing channel that can take a public channel's history, if any.
-    :param marks: the source of each user whose source is that in the request, followed by a hyphen and more.
+    :param marks: by user name, the users' sources that begin with the request's source and a hyphen. What
+        follows the hyphen identifies the person in that export, or marks a bot.
     :param private: the imported channels that are private now.
     :param deleted: the channels that were deleted permanently, imported or not.
     :param level: the board's level, which decides what an import can write.

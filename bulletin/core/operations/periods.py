@@ -52,15 +52,16 @@ class SetPeriod(Write[Noted]):
         return SET_PERIOD.draft("", PeriodChange(self.kind.value, self.days))
 
     def cleanup_scope(self, _settings: BoardSettings) -> Iterable[str] | None:
-        return []  # A full disk must not prevent a legal hold.
+        # Accepted even on a full disk, since the operator may be legally obliged to stop the expiry.
+        return []
 
 
 @value
 class PeriodPreview(Reply):
-    """What a period would delete first, in some of the board's conversations.
+    """How many posts a period would delete when it takes effect, counted in some of the board's streams.
 
-    :param start: when it would do so.
-    :param cursor: continues the count, unless it is 0.
+    :param start: when the period would take effect, in seconds since the epoch.
+    :param cursor: 0 if the count is complete. Otherwise send it in another request, and add up the counts.
     """
 
     start: Annotated[float, Field("start", Real(0, CLOCK_MAX))]

@@ -1,7 +1,8 @@
 """Enforces the operator's periods (:mod:`bulletin.core.board.handlers.periods`).
 
-Every purge has the log compacted and the search index rewritten. So the leader scans only once a day, after
-its election, and after a period has changed.
+A purge is expensive, because the servers then compact the log and rewrite the search index. So the leader
+scans only once a day, after its election, and after a period has changed. A scan goes through the streams a
+few at a time, and each such batch is a *slice*.
 """
 
 from math import inf
@@ -28,7 +29,7 @@ from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import REMOVAL_BATCH_POSTS, STEP_TIMEOUT_SECONDS
 
 READ_TIMEOUT_SECONDS: Final = 60.0
-"""The thread that reads a slice is also busy removing the previous ones from the search index."""
+"""This is long, because the thread that reads a slice also removes the purged posts from the search index."""
 
 RETRY_SECONDS: Final = 10.0
 """The pause before a slice that has failed is repeated."""
@@ -40,12 +41,12 @@ class PeriodScan:
     def __init__(self, requests: Requests, time: CorrectedClock, kind: PeriodKind) -> None:
         self._requests, self._time, self._kind = requests, time, kind
         self._begun_for: tuple[int, Period] | None = None
-        """The term and the period of the latest scan."""
+        """The leader's Raft term and the period for which the latest scan began."""
         self._begun_at = -inf
         self._cursor: int | None = None
         """The number of the stream after which the scan continues, or None if it is complete."""
         self._next_slice_at = -inf
-        """In monotonic seconds. It is infinite while a slice runs."""
+        """When the next slice may begin, in monotonic seconds. It is infinite while a slice runs."""
 
     def tick(self, replica: Replica, now: Instant) -> Request | None:
         """Return a request that handles the next slice, if one is due."""

@@ -117,7 +117,8 @@ class Retention:
         if head is None or channel in board.settings.trash.hidden:
             return 0  # It was deleted after the scan began, or is in the trash, where retention pauses.
         gone = board.settings.posts.purged_seq(channel)
-        # Not `retention_limits`: the operator's period must wait after a gap, so `PeriodScan` enforces it.
+        # This uses only the channel's own limits, not `retention_limits`. `PeriodScan` enforces the
+        # operator's period, because that must pause after a gap in the record of the date.
         days, posts_max = board.settings.get(KEEP_DAYS, channel), board.settings.get(KEEP_POSTS, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)

@@ -14,7 +14,7 @@ from bulletin.storage.sql.author_scans import first_since
 from bulletin.storage.sql.tables import read_posts, read_stream
 
 CHANGED_POSTS_MAX: Final = 2000
-"""Bounds how many edited or deleted posts are read. Any further deleted ones are counted like the others."""
+"""Bounds how many edited or deleted posts are read. Beyond that, deleted posts count as undeleted."""
 
 _SELECT_CHANGED: Final = """
     SELECT changed.key FROM json_each(?) AS run CROSS JOIN changed

@@ -75,7 +75,8 @@ class NewUser(Payload):
     """The payload of a command that registers an imported author.
 
     :param verifier: a random password verifier, which no password matches.
-    :param about: the profile's line. Only a new account gets it, so a repeated import overwrites nothing.
+    :param about: the "about" line of the user's profile. Only a new account gets it, so a repeated import
+        overwrites nothing.
     """
 
     source: str
@@ -112,7 +113,8 @@ IMPORT_USER: Final = CommandRule(
 class NewChannel(Payload):
     """The payload of a command that creates a channel for ``total`` imported posts.
 
-    :param members: those who get a role, unless their accounts can't have one. ``owner`` is among them, or empty.
+    :param members: the users who get a role, unless their accounts can't have one. They include ``owner``,
+        unless that is empty.
     """
 
     source: str

@@ -22,7 +22,7 @@ PERIOD_DAYS_MIN: Final = 30
 PERIOD_DAYS_MAX: Final = 36_500
 
 WAIT_SECONDS: Final = 7 * DAY
-"""The handler uses this, so changing it needs a gate."""
+"""How long a new or shorter period waits. The handler uses this, so changing it needs a gate."""
 
 
 class PeriodKind(StrEnum):
@@ -71,7 +71,11 @@ def days_kept(own_days: int | None, period: Period | None, time: float) -> int |
 
 
 def changed_period(current: Period | None, days: int, time: float) -> Period:
-    """Return the period that setting it to ``days`` results in. A longer one doesn't end a wait."""
+    """Return the period that applies after the operator sets ``days``.
+
+    A new or shorter period starts after the wait. Any other keeps the current start, even if that is still
+    ahead.
+    """
     if current is None or days < current.days:
         return Period(days, time + WAIT_SECONDS)
     return Period(days, current.start)

@@ -37,7 +37,7 @@ class WaitingPosts:
         return [(user, key, posts[user][key]) for user, key in sorted(self.by_stream[stream])]
 
     def attachment(self, user: str, file_id: str) -> list[Any] | None:
-        """Return a file's entry in `WaitingPost.files`, or None if none of the user's scheduled posts has the file."""
+        """Return a file's entry in `WaitingPost.files`, or None if no scheduled post of the user has it."""
         own = self._store.get_all(SCHEDULED, user)
         posts = (own[key] for author, key in self.by_file[file_id] if author == user)
         return next((file for post in posts for file in post.files if file[0] == file_id), None)

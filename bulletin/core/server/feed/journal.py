@@ -73,7 +73,7 @@ _BULKY: Final = frozenset(
 )
 """Deleting a channel or purging inboxes can remove more of these than the journal holds.
 
-No listener needs them.
+No listener needs to hear of those removals, so they are not recorded.
 """
 
 

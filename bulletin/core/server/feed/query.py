@@ -123,7 +123,8 @@ async def list_changes(
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels, query)
     if not query.only_read and await posts.read(new_counts, changes, listeners):
-        # Describing only one woken client's new posts costs no more than a page of the history.
+        # A *woken* client is one that answers a wake-up. A reply with only its new posts costs no more than a
+        # page of the history.
         is_cheap = query.unpublished and not (query.listeners or changes)
         if not is_cheap:
             # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
@@ -186,7 +187,7 @@ class _ChangedPosts:
         self._reads = self._bytes = 0
 
     async def read(self, new_counts: dict[str, int], changes: list[Change], listeners: Listeners) -> bool:
-        """Read the posts, and return whether that took any time."""
+        """Read the posts, and return whether that needed any read, during which the board may have changed."""
         board = self._board
         # The heads must be those at the cursor, and they can move during a read.
         ranges = [
@@ -202,7 +203,8 @@ class _ChangedPosts:
             for change in changes
             if change.kind in (Kind.MESSAGE, Kind.EDIT)
         ]
-        # A web role reads quotes and summaries once for all pages. Each woken client would read them again.
+        # A web role asks once for all its pages, so it gets quotes and summaries. Woken clients get none,
+        # because the server would read them again for each client.
         with_context = not self._query.followed
         # What is left out costs a request from each page that may see it, so the largest audience comes first.
         ranked = [(self._rank(stream, listeners), step) for stream, step in steps]
@@ -304,7 +306,10 @@ class _ChangedPosts:
         )
 
     def describe_follow_up(self, post: Post, event: PostEvent) -> None:
-        """Add to the event of a post that is a follow-up, or might be one."""
+        """Add the question and its summary to the event of an asker's follow-up.
+
+        If they could not be read, mark the event as outdated.
+        """
         if post.clock not in self._follow_ups:
             return
         question, summary = self._follow_ups[post.clock], self.summaries.get((post.stream, post.thread))

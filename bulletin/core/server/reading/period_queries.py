@@ -16,7 +16,7 @@ from bulletin.core.server.request_steps import Request
 
 STREAMS_EXAMINED_MAX: Final = 5000
 STREAMS_READ_MAX: Final = 100
-"""One query looks at that many streams in memory, and at this many of them in the tables."""
+"""The maximum number of streams that one query examines in memory, and that it reads from the tables."""
 
 
 def expiring_slice(board: StateMachine, kind: PeriodKind, kept_since: float, after: int) -> SearchQuery:

@@ -78,7 +78,10 @@ _TERM: Final = re.compile(
     | (?:(?<!\S)-)?(?P<phrase>[{QUOTATION_MARKS}][^{QUOTATION_MARKS}]*[{QUOTATION_MARKS}])""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""Matches a filter, an exclusion, or a phrase in quotation marks, in which nothing is a filter or an exclusion."""
+"""Matches a filter, an exclusion, or a phrase in quotation marks.
+
+Nothing inside a phrase is a filter or an exclusion.
+"""
 
 _Candidates = list[Collection[str]]
 """The meanings of an incomplete name. Each is one user, one channel, or all channels of one space."""
