@@ -10,14 +10,14 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin import departures
-from bulletin.cli.admin.accounts import fetch_user_page, fetch_user_settings
+from bulletin.cli.admin.accounts import fetch_accounts, fetch_user_page, fetch_user_settings
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.links import print_link
 from bulletin.cli.admin.open_invitations import KEEP_INVITATIONS
 from bulletin.cli.admin.personal_data import export_user
 from bulletin.cli.guests import format_end, guest_fields, parse_last_day, say_when_access_ends
 from bulletin.cli.lists.options import COLUMNS, HEADINGS, LINES, WORDS, Words
-from bulletin.cli.members import KEEP_WEBHOOKS
+from bulletin.cli.members import KEEP_WEBHOOKS, report_revoked
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time, name_list
 from bulletin.cli.parser import YES, Argument, Command, command, run_subcommand, subcommand
@@ -83,8 +83,17 @@ async def _mute(
 async def _remove(admin: Admin, name: str, *, delete_recent: bool, everything: bool, **keeps: bool) -> None:
     admin.require_unambiguous_board()
     is_removed = (await _fetch_user(admin, name))["removed"]
+    # An imported bot's account is removed already, and a webhook may post under its name all the same.
+    namesakes = [each for each in await _webhooks_named(admin, name) if each.channel]
+    if namesakes:
+        accounts = (await fetch_accounts(admin.board)).accounts
+        is_removed = any(each.name == name and each.person.is_removed for each in accounts)
     del keeps["yes"]  # The code that asks for confirmation reads ``--yes`` from the options.
     await departures.remove_user(admin, name, is_removed=is_removed, **keeps)
+    if is_removed and not keeps["keep_webhooks"]:
+        for webhook in namesakes:
+            await admin.board.revoke_webhook(webhook.channel, webhook.id)
+        report_revoked(admin.show, namesakes)
     _print_users(admin, [await _fetch_user(admin, name)])
     if delete_recent:
         await _delete_recent(admin, name, everything=everything)

@@ -279,6 +279,16 @@ class PeopleTests(WorkspaceCase):
         self.assertEqual({each["account"] for each in self.shown("author")} - {"inactive"}, {"imported"})
         self.assertEqual(self.history("turma")[-4:], ["disco cheio", *["de novo"] * 3])
 
+    def test_removing_a_bot_stops_the_webhook_that_has_taken_its_name(self):
+        files = company()
+        files[f"turma/{DAY}"] += [said(7, "oi", None, username="CI")]
+        self.imports(self.zip(files))
+        self.operate("create_webhook", channel="turma", name="CI", key=KEY)
+        for words, works in (["--keep-webhooks"], True), ([], False):
+            self.assertEqual(self.run_command("users", "CI", "remove", *words), 0, self.err)
+            reply = self.ask("hook", user="CI", channel="turma", message="de novo", token=KEY)
+            self.assertEqual("erro" not in reply, works)
+
     def test_bots_account_that_a_person_has_claimed_is_like_any_other(self):
         files = company()
         files[f"turma/{DAY}"] += [said(7, "oi", None, username="Rui")]
