@@ -22,6 +22,7 @@ from bulletin.core.board.settings import (
     FILE,
     GUEST,
     IDENTITY_OWNER,
+    IMPORTED_USER,
     JOIN_LINK,
     KEEP_POSTS,
     LEFTOVERS,
@@ -197,6 +198,29 @@ class PeriodTests(RestoreCase):
         self.assertEqual(remaining_grace(settings, settings.get(TRUSTED_DATE).time), GRACE_SECONDS)
 
 
+class ImportTests(RestoreCase):
+    """The backup is from before an import, which the operator repeats after the restore."""
+
+    def setUp(self):
+        super().setUp()
+        self.set("root", "politica", "convite")
+        self.back_up()
+        for user, source in ("dora", "slack-1"), ("edu", "slack-2"), ("jira", "slack-bot"):
+            self.do(OPERATOR, "import_user", user=user, source=source, verifier="01")
+
+    def test_person_who_was_made_a_guest_stays_one_and_can_get_a_link_from_the_import(self):
+        self.set("root", "visitante", which="dora")
+        restored = self.restore()
+        self.assertEqual((restored.settings.guests.names, restored.state.has_user("edu")), ({"dora"}, False))
+        self.assertTrue(restored.settings.users.is_unclaimed("dora"))
+        self.assertEqual(restored.settings.get(IMPORTED_USER, "dora").source, "slack-1")
+
+    def test_removed_account_still_belongs_to_the_import(self):
+        self.set(OPERATOR, "banido", which="jira")
+        users = self.restore().settings.users
+        self.assertTrue(users.is_banned("jira") and users.is_imported_bot("jira"))
+
+
 class HandleTests(RestoreCase):
     """Ana and Bia are on call."""
 
@@ -269,6 +293,13 @@ class ProfileTests(RestoreCase):
         self.assertIn(
             "ana photo.jpg", describe_files(self.board.disk.database, [*self.board.disk.blobs.contents])
         )
+
+    def test_profiles_stay_off_on_a_board_that_is_no_longer_a_teams(self):
+        self.set("root", "perfis", None)
+        self.set("root", "finalidade", "equipe")
+        self.back_up()
+        self.set("root", "finalidade", "escola")
+        self.assertFalse(has_profiles(self.restore().settings))
 
     def test_profiles_stay_off(self):
         self.set("root", "perfis", "desligados")
@@ -811,6 +842,52 @@ class SecondAttemptTests(RestoreCase):
         restored = self.restore_over(attempt)
         self.assertEqual(restored.settings.get_all(ROLE, "gil"), {"ana": "dono", "bia": "membro"})
         self.assertEqual(restored.texts()["gil", 1], "segredo")
+
+    def test_removal_on_the_first_attempt_leaves_no_mark_on_a_channel_of_the_same_name(self):
+        self.create_private("gil", "bia")
+        self.back_up()
+        attempt = self.start_attempt()
+        attempt.register("gil")
+        attempt.set("root", "banido", which="gil")
+        self.assertFalse(self.restore_over(attempt).settings.users.is_banned("gil"))
+
+    def test_period_that_was_set_on_the_first_attempt_keeps_its_wait(self):
+        attempt = self.start_attempt()
+        for kind in PeriodKind:
+            attempt.do(OPERATOR, "set_period", kind=kind.value, days=30)
+        settings = self.restore_over(attempt).settings
+        for kind in PeriodKind:
+            self.assertEqual(period_of(settings, kind), period_of(attempt.state.settings, kind))
+
+    def test_handles_have_the_people_that_they_got_on_the_first_attempt(self):
+        self.do("root", "set_handle", name="oncall", members=["ana"])
+        attempt = self.start_attempt()
+        attempt.do("root", "set_handle", name="oncall", members=["bia"])
+        attempt.do("root", "set_handle", name="design", members=["caio"])
+        handles = self.restore_over(attempt).settings.handles
+        self.assertEqual([*map(handles.people_in, ("oncall", "design"))], [["bia"], ["caio"]])
+
+    def test_guest_of_the_first_attempt_keeps_no_channel_that_they_had_joined(self):
+        attempt = self.start_attempt()
+        for board in self.board, attempt:
+            board.set("root", "politica", "convite")
+            board.set("root", "adesao")
+            for channel in "geral", "forum":
+                board.do("caio", "set_roles", space=channel, members=["caio"])
+        self.back_up()
+        attempt.set("root", "visitante", which="caio")
+        attempt.do("ana", "set_roles", space="forum", members=["caio"])
+        channels = self.restore_over(attempt).settings.channels.readable_by("caio")
+        self.assertEqual(channels, {"forum", "diretoria"})
+
+    def test_channel_that_the_first_attempt_made_private_has_nobody_who_joined_in_between(self):
+        self.set("root", "politica", "convite")
+        self.set("root", "adesao")
+        self.do("eva", "set_roles", space="forum", members=["eva"])
+        self.back_up()
+        attempt = self.start_attempt()
+        attempt.set("ana", "privado", channel="forum")
+        self.assertNotIn("forum", self.restore_over(attempt).settings.channels.readable_by("eva"))
 
     def test_original_board_counts_even_if_it_ends_with_the_backup(self):
         self.restore_monday()

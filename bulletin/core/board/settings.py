@@ -350,8 +350,13 @@ GUESSED_PAGE_URL: Final = declare("pagina_detectada guessed_page_url", Scope.BOA
 
 PURPOSE: Final = declare("finalidade purpose", Scope.BOARD, Key.NONE,
     one_of({SCHOOL: "school", UNIVERSITY: "university", TEAM: "team"}),
-    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)
-"""Decides whether teachers have a badge and a larger quota, and how the page presents the board."""
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False,
+    merge=lambda backup, later: later if backup == TEAM else backup)
+"""Decides whether teachers have a badge and a larger quota, and how the page presents the board.
+
+A team's board also shows profiles, and lets every member change the handles. So a restore makes no board a
+team's again.
+"""
 
 PRIVACY_URL: Final = declare("privacidade privacy_url", Scope.BOARD, Key.NONE, web_url(PRIVACY_URL_BYTES_MAX),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, merge=Merge.BACKUP)

@@ -15,6 +15,7 @@ from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.joinable import self_service_memberships
 from bulletin.core.board.access.permissions import has_owner, is_claimed
 from bulletin.core.board.board_settings import BoardSettings
+from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.handlers.account_settings import end_membership
 from bulletin.core.board.handlers.bot_membership import enforce_in_channel
 from bulletin.core.board.handlers.bulk_deletion import delete_posts
@@ -40,6 +41,7 @@ from bulletin.core.board.settings import (
     DECLARED,
     ERASED,
     GUEST,
+    IMPORTED_USER,
     JOIN_LINK,
     KEPT_REPORT,
     LEFTOVERS,
@@ -114,7 +116,7 @@ class _Merger:
         groups = [each for each in sorted(settings.groups.undeleted) if settings.roles.roles_in(each)]
 
         self._count_losses()
-        self._reserve_removed_names()
+        self._reserve_names(random_verifier)
         erased = self._find_erased()
         erased_posts = set(self._posts.written_by(erased))
         self._remove_people(erased)
@@ -172,15 +174,25 @@ class _Merger:
 
     # People
 
-    def _reserve_removed_names(self) -> None:
-        """Register the users who joined after the backup and were then removed.
+    def _reserve_names(self, random_verifier: Callable[[], bytes]) -> None:
+        """Register the users who came after the backup, if they were removed or are imported guests.
 
-        Otherwise their names would be free, and they could join again under them.
+        Otherwise the removed ones could join again under their names. And a repeated import would create
+        the guests as the export has them, which may be as members.
         """
+        settings, later = self._settings, self._later.settings
         position = position_of(self._board.applied_state().applied, 1)
-        for user in sorted(self._later.settings.get_all(BANNED)):
+        imported_guests = later.by_subject(GUEST).keys() & later.by_subject(IMPORTED_USER).keys()
+        for user in sorted({*later.get_all(BANNED), *imported_guests}):
             if user in self._later.streams and user not in self._board.streams.by_name:
                 self._board.create_stream(StreamKind.INBOX, user, position)
+                if imported := later.get(IMPORTED_USER, user):
+                    # The account is unclaimed again, so that a repeated import takes it for its own.
+                    verifier = random_verifier()
+                    settings.set(PASSWORD, user, "", verifier)
+                    settings.set(
+                        IMPORTED_USER, user, "", imported._replace(verifier_hash=secret_hash(verifier))
+                    )
 
     def _find_erased(self) -> frozenset[str]:
         """Return the users to erase, with their bots. That includes erasures that the backup has only begun."""

@@ -14,8 +14,10 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.grants import grants_of
+from bulletin.core.board.access.joinable import self_service_memberships
 from bulletin.core.board.board_settings import BoardSettings
 from bulletin.core.board.merges import Merge, merge_values
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.personal_data import Address
 from bulletin.core.board.setting_rules import Key
 from bulletin.core.board.setting_values import AuditEntry
@@ -26,16 +28,23 @@ from bulletin.core.board.settings import (
     BARRED,
     BLOCKED,
     BOT,
+    CHANNEL_DAYS,
+    CHANNEL_DAYS_FROM,
     EMAIL,
     ERASED,
     GRANTS_REVOKED,
     GUEST,
+    HANDLE,
     IDENTITY_OWNER,
+    IN_HANDLE,
     JOIN_LINK,
     LINK,
     LINKED_IDENTITY,
     MAY_INVITE,
     PASSWORD,
+    PRIVATE,
+    PRIVATE_DAYS,
+    PRIVATE_DAYS_FROM,
     REMOVED,
     ROLE,
     ROSTER_CHANGED,
@@ -55,9 +64,13 @@ It distinguishes a locked account from one whose password was set after the rest
 
 _CHANGED_BY_ACTION: Final[Mapping[str, tuple[AnySetting, ...]]] = {
     BOT: (TOKEN,),
+    CHANNEL_DAYS: (CHANNEL_DAYS, CHANNEL_DAYS_FROM),
     GUEST: (GUEST, ADMINISTRATOR, MAY_INVITE),
     IDENTITY_OWNER: (LINKED_IDENTITY,),
     LINK: (LINK, JOIN_LINK),
+    # Whoever made a channel private saw who stays in it. People who joined only on the original board don't.
+    PRIVATE: (PRIVATE, ROLE),
+    PRIVATE_DAYS: (PRIVATE_DAYS, PRIVATE_DAYS_FROM),
     ROLE: (ROLE, BARRED),
     ROSTER_CHANGED: (ROLE, BARRED),
 }
@@ -76,6 +89,9 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
     :param forked_at: when the attempt's backup was made. Up to then, both boards have the same history.
     """
     settings, later = BoardSettings(rows_of(original.settings), []), attempt.settings
+    for name, head in original.streams.items():
+        if head.kind is StreamKind.CHANNEL:
+            settings.channels.classify(name)
     # A value may differ because somebody changed it on the attempt, or because the older backup lacked it.
     # Only a change leaves an entry in the audit log.
     entries = [each for each in later.get_all(AUDIT_LOG).values() if each.time > forked_at]
@@ -85,7 +101,13 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
     addresses.update(_addresses(EMAIL, locked, settings), _addresses(LINKED_IDENTITY, locked, settings))
     for setting in BANNED, BLOCKED, ERASED:
         addresses.update(_addresses(setting, later.by_subject(setting), later))
-    for setting, subject, which in sorted(addresses):
+    # A name may be a user's on one board, and a channel's on the other.
+    ambiguous = {
+        name
+        for name, head in attempt.streams.items()
+        if original.streams.get(name, head).kind is not head.kind
+    }
+    for setting, subject, which in sorted(each for each in addresses if ambiguous.isdisjoint(each[1:])):
         merge = Merge.EITHER if setting in _MARKS else RULES[setting].merge
         merged = merge_values(
             merge, settings.get(setting, subject, which), later.get(setting, subject, which)
@@ -126,6 +148,11 @@ def _changed_by(entry: AuditEntry, original: BoardSettings, attempt: BoardSettin
             yield setting, subject, entry.whom
         else:
             yield from _addresses(setting, [subject], original, attempt)
+    if entry.action in (HANDLE, IN_HANDLE):  # These entries have the handle's name in place of a user's.
+        for board in original, attempt:
+            yield from ((IN_HANDLE, user, entry.whom) for user in board.handles.people_in(entry.whom))
+    if entry.action == GUEST and entry.value:  # A new guest leaves these channels without further entries.
+        yield from ((ROLE, channel, entry.whom) for channel in self_service_memberships(original, entry.whom))
     # These actions also revoke the bots' tokens, webhooks and links that a user has created.
     if entry.action in (BANNED, BOT, GRANTS_REVOKED, GUEST):
         user = entry.by if entry.action == GRANTS_REVOKED else entry.whom
