@@ -207,7 +207,7 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
             account = "imported" if author.name in target.own else "new"
         else:
             account = "existing" if person.has_password else "unprotected"
-        flags = {"guest": author.is_guest, "left": author.has_left and not author.is_inactive}
+        flags = {"guest": target.is_guest(author), "left": author.has_left and not author.is_inactive}
         shown = {flag: True for flag, is_set in flags.items() if is_set and account in ("new", "imported")}
         admin.show.record(
             type="author",

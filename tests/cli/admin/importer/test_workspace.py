@@ -315,6 +315,13 @@ class RepetitionTests(WorkspaceCase):
         self.assertEqual((self.rosters(), self.people()), before)
         self.assertEqual((self.pins(), self.titles()), ([], [None]))
 
+    def test_preview_shows_who_is_a_guest_today(self):
+        self.imports(self.zip(company()))
+        self.operate("set", setting="visitante", which="gil", value=True)
+        self.operate("set", setting="visitante", which="hugo", value=None)
+        self.imports(self.zip(company()), "--dry-run")
+        self.assertEqual([each["user"] for each in self.shown("author") if each.get("guest")], ["gil"])
+
     def test_import_that_is_interrupted_after_every_write_ends_the_same(self):
         files = company()
         files["groups.json"] += [{"name": "vazio", "members": ["U2"]}]
