@@ -102,9 +102,13 @@ def is_handle_name(name: str) -> bool:
 def has_namesake(handle: str, names: NameIndex) -> bool:
     """Return whether somebody's name or display name begins with a handle, as a whole word.
 
-    Every mention of that person would then also mention the handle.
+    Every mention of that person would then also mention the handle. Removed people, such as imported bots,
+    don't count, because nobody needs to mention them.
     """
-    return any(_is_name_end(name, len(handle)) for name in names.mentionable_with_prefix(handle))
+    return any(
+        _is_name_end(name, len(handle)) and not names.removed.issuperset(names.called(name))
+        for name in names.mentionable_with_prefix(handle)
+    )
 
 
 def _handle_at(text: str, names: NameIndex) -> str:

@@ -108,11 +108,13 @@ def _check_mentions(board: StateMachine, request: Request, query: CheckMentions)
         if any(user not in sight for user in mentions.users) or len(by_handle) < len(mentions.handles):
             mentions = find_mentions(query.text, names)
     reached = {user for user in mentions.users if is_reachable(settings, user, query.channel, request.time)}
+    # If a handle has a removed person's name, the author means the handle, and needs no warning.
+    superseded = board.names.removed & {user for handle in by_handle for user in board.names.called(handle)}
     may_call = may_mention_all(settings, request.user, request.auth_method, query.channel)
     calls_all = mentions.everyone and may_call
     return MentionReport(
         tuple(sorted(reached.union(*by_handle.values()))),
-        tuple(sorted(mentions.users - reached)),
+        tuple(sorted(mentions.users - reached - superseded)),
         mentions.unknown,
         mentions.everyone and not may_call,
         count_everyone(board, query.channel, request.user, request.time) if calls_all else None,

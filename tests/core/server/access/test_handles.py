@@ -159,6 +159,13 @@ class ReachTests(HandleCase):
         report = self.check("@oncall")
         self.assertEqual((report["coletivas_vazias"], report["desconhecidos"]), (["oncall"], []))
 
+    def test_removed_namesake_neither_blocks_a_handle_nor_causes_a_warning(self):
+        """An import brings such accounts, for bots like "Support Bot" and for deactivated users."""
+        self.do("root", "set", setting="banido", which="caio", value=True)
+        self.do("root", "set_handle", name="caio", members=["ana"])
+        report = self.check("@caio help")
+        self.assertEqual((report["alcancados"], report["sem_acesso"]), (["ana"], []))
+
     def test_later_namesake_is_mentioned_too(self):
         self.do("root", "set", setting="apelido", value="oncall p99")
         self.say("@oncall p99 high")
