@@ -16,6 +16,7 @@ from random import Random
 from bulletin.core.board.access.joinable import is_outside
 from bulletin.core.board.handlers.arrivals import arrival_of, starting_position
 from bulletin.core.board.handlers.read_positions import stored_position
+from bulletin.core.board.settings import THREADED
 from bulletin.core.server.feed import journal, query
 from tests.browser.unread_model import unread_model, unread_posts
 from tests.roles.web.feed_case import FeedTestCase
@@ -31,6 +32,7 @@ READER_STEPS = 120
 class ConvergenceTests(FeedTestCase):
     has_space = False
     has_joining = False
+    is_team = False
 
     def setUp(self):
         super().setUp()
@@ -58,6 +60,7 @@ class ConvergenceTests(FeedTestCase):
 
     def test_on_a_teams_board(self):
         self.change(self.ana, "finalidade", "equipe")
+        self.is_team = True
         self.converge(seed=4)
 
     def test_while_people_join_and_leave(self):
@@ -108,10 +111,9 @@ class ConvergenceTests(FeedTestCase):
             for key, value in state.items():
                 self.assertEqual({key: value}, {key: states[-1][key]})
         settings = self.cluster.leader.replica.board.settings
-        # An arrival stays stored when a role ends in a channel that has become public, but no longer applies.
-        starts = {
-            name: starting_position(settings, name, "bia").seq for name in settings.roles.channels_of("bia")
-        }
+        # An arrival outlasts the role in a channel that has become public, since the user still reads it.
+        readable = settings.channels.readable_by("bia")
+        starts = {name: starting_position(settings, name, "bia").seq for name in readable}
         joins = {
             name: starts.pop(name)
             for name in list(starts)
@@ -124,9 +126,13 @@ class ConvergenceTests(FeedTestCase):
             generation, _ = stored_position(settings, "bia", name) or (0, 0)
             return 0 if generation > arrival_of(settings, name, "bia").generation else joins.get(name, 0)
 
-        expected = unread_model(
-            partial(self.done, **self.bia), "bia", lambda name: starts.get(name, 0), joined_at
-        )
+        def omits_replies(name):
+            is_plain = not settings.get(THREADED, name) and not name.startswith("grupo-")
+            return self.is_team and is_plain and levels.get(name) != "tudo"
+
+        ask = partial(self.done, **self.bia)
+        levels = ask("settings")["settings"]["avisos"]
+        expected = unread_model(ask, "bia", lambda name: starts.get(name, 0), joined_at, omits_replies)
         self.assertEqual(states[-1]["unread"], expected)
         for name, position in self.intended:
             self.assertGreaterEqual(stored_position(settings, "bia", name) or (0, 0), position)
