@@ -83,14 +83,17 @@ async def _mute(
 async def _remove(admin: Admin, name: str, *, delete_recent: bool, everything: bool, **keeps: bool) -> None:
     admin.require_unambiguous_board()
     is_removed = (await _fetch_user(admin, name))["removed"]
-    # An imported bot's account is removed already, and a webhook may post under its name all the same.
+    # A webhook with an imported bot's name goes on posting after the bot's removal, so it must be revoked.
+    # Such a bot has a locked password. The name of any other webhook has none, and its removal is enough.
     namesakes = [each for each in await _webhooks_named(admin, name) if each.channel]
     if namesakes:
         accounts = (await fetch_accounts(admin.board)).accounts
-        is_removed = any(each.name == name and each.person.is_removed for each in accounts)
+        people = [each.person for each in accounts if each.name == name]
+        is_removed = any(each.is_removed for each in people)
+        namesakes = namesakes if any(each.has_password for each in people) else []
     del keeps["yes"]  # The code that asks for confirmation reads ``--yes`` from the options.
     await departures.remove_user(admin, name, is_removed=is_removed, **keeps)
-    if is_removed and not keeps["keep_webhooks"]:
+    if not keeps["keep_webhooks"]:
         for webhook in namesakes:
             await admin.board.revoke_webhook(webhook.channel, webhook.id)
         report_revoked(admin.show, namesakes)

@@ -289,6 +289,23 @@ class PeopleTests(WorkspaceCase):
             reply = self.ask("hook", user="CI", channel="turma", message="de novo", token=KEY)
             self.assertEqual("erro" not in reply, works)
 
+    def test_removing_a_bot_that_was_let_back_in_stops_the_webhook_too(self):
+        files = company()
+        files[f"turma/{DAY}"] += [said(7, "oi", None, username="CI")]
+        self.imports(self.zip(files))
+        self.operate("set", setting="banido", which="CI", value=None)
+        self.operate("create_webhook", channel="turma", name="CI", key=KEY)
+        self.assertEqual(self.run_command("users", "CI", "remove"), 0, self.err)
+        self.assertIn("erro", self.ask("hook", user="CI", channel="turma", message="de novo", token=KEY))
+
+    def test_removal_of_a_passwordless_name_that_a_webhook_has_taken_can_be_undone(self):
+        self.imports(self.zip(company()))
+        self.operate("login", user="CI")
+        self.operate("create_webhook", channel="turma", name="CI", key=KEY)
+        for action in "remove", "remove", "restore":
+            self.assertEqual(self.run_command("users", "CI", action), 0, self.err)
+        self.done("hook", user="CI", channel="turma", message="de novo", token=KEY)
+
     def test_bots_account_that_a_person_has_claimed_is_like_any_other(self):
         files = company()
         files[f"turma/{DAY}"] += [said(7, "oi", None, username="Rui")]
