@@ -221,6 +221,28 @@ class ImportTests(RestoreCase):
         self.assertTrue(users.is_banned("jira") and users.is_imported_bot("jira"))
 
 
+class PurposeTests(RestoreCase):
+    """A space's link makes a newcomer a guest on a team's board, and a member on any other."""
+
+    def links_after_restore(self, in_backup, later):
+        self.set("root", "politica", "convite")
+        self.set("root", "finalidade", in_backup)
+        self.create_space("turma")
+        self.do("ana", "create_link", kind="join", space="turma", key=key("turma"))
+        self.back_up()
+        self.set("root", "finalidade", later)
+        return self.restore().settings.get_all(JOIN_LINK, "turma")
+
+    def test_link_that_created_only_guests_in_the_backup_creates_no_members(self):
+        self.assertFalse(self.links_after_restore("equipe", "escola"))
+
+    def test_link_that_created_only_guests_later_creates_no_members(self):
+        self.assertFalse(self.links_after_restore("escola", "equipe"))
+
+    def test_team_keeps_its_link(self):
+        self.assertTrue(self.links_after_restore("equipe", "equipe"))
+
+
 class HandleTests(RestoreCase):
     """Ana and Bia are on call."""
 
@@ -888,6 +910,27 @@ class SecondAttemptTests(RestoreCase):
         attempt = self.start_attempt()
         attempt.set("ana", "privado", channel="forum")
         self.assertNotIn("forum", self.restore_over(attempt).settings.channels.readable_by("eva"))
+
+    def test_making_a_channel_public_on_the_first_attempt_takes_nobody_out_of_it(self):
+        attempt = self.start_attempt()
+        attempt.set("ana", "privado", None, channel="diretoria")
+        self.assertIn("diretoria", self.restore_over(attempt).settings.channels.readable_by("eva"))
+
+    def test_accounts_that_the_first_attempt_imported_keep_their_restrictions(self):
+        attempt = self.start_attempt()
+        attempt.set("root", "politica", "convite")
+        for user, source in ("dora", "slack-1"), ("jira", "slack-bot"):
+            attempt.do(OPERATOR, "import_user", user=user, source=source, verifier="01")
+        attempt.set("root", "visitante", which="dora")
+        attempt.set(OPERATOR, "banido", which="jira")
+        settings = self.restore_over(attempt).settings
+        self.assertEqual(settings.guests.names, {"dora"})
+        self.assertTrue(settings.users.is_unclaimed("dora") and settings.users.is_imported_bot("jira"))
+
+    def test_channel_of_the_first_attempt_locks_no_account_of_the_same_name(self):
+        attempt = self.start_attempt()
+        attempt.do("ana", "channel", channel="eva")
+        self.assertNotIn("eva", self.restore_over(attempt).kept.names[Kept.LOCKED])
 
     def test_original_board_counts_even_if_it_ends_with_the_backup(self):
         self.restore_monday()

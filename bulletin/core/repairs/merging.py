@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Set as AbstractSet
 from typing import Final, Protocol
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.guests import space_links_create_guests
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.joinable import self_service_memberships
 from bulletin.core.board.access.permissions import has_owner, is_claimed
@@ -123,7 +124,12 @@ class _Merger:
         self._end_memberships_of_new_guests()
         self._fill_trash()
         with_profile = sorted(settings.by_subject(PROFILE))
+        had_guest_links = self._links_create_guests(settings) or self._links_create_guests(
+            self._later.settings
+        )
         self._merge_settings()
+        if had_guest_links and not self._links_create_guests(settings):
+            self._revoke_space_links()
         for user in with_profile:
             drop_former_photos(board, user)
         self._lock_changed_passwords(erased, random_verifier)
@@ -271,6 +277,16 @@ class _Merger:
             if merged != backup and self._scope.compares_value(setting, subject, which, (backup, later)):
                 settings.set(setting, subject, which, merged)
                 self._report.add_value(setting, subject, which, merged)
+
+    def _links_create_guests(self, settings: BoardSettings) -> bool:
+        return space_links_create_guests(settings, self._actor.revision)
+
+    def _revoke_space_links(self) -> None:
+        """Revoke every space's links, so that those who could only join as guests don't become members."""
+        for space in sorted(self._settings.by_subject(JOIN_LINK)):
+            for id_ in sorted(self._settings.get_all(JOIN_LINK, space)):
+                self._settings.set(JOIN_LINK, space, id_, None)
+                self._report.add_value(JOIN_LINK, space, id_, None)
 
     def _revoke_dependent_access(self) -> None:
         """Revoke the bots' roles, links and webhooks that depend on a permission which the merge has ended.

@@ -36,6 +36,7 @@ from bulletin.core.board.settings import (
     GUEST,
     HANDLE,
     IDENTITY_OWNER,
+    IMPORTED_USER,
     IN_HANDLE,
     JOIN_LINK,
     LINK,
@@ -68,8 +69,6 @@ _CHANGED_BY_ACTION: Final[Mapping[str, tuple[AnySetting, ...]]] = {
     GUEST: (GUEST, ADMINISTRATOR, MAY_INVITE),
     IDENTITY_OWNER: (LINKED_IDENTITY,),
     LINK: (LINK, JOIN_LINK),
-    # Whoever made a channel private saw who stays in it. People who joined only on the original board don't.
-    PRIVATE: (PRIVATE, ROLE),
     PRIVATE_DAYS: (PRIVATE_DAYS, PRIVATE_DAYS_FROM),
     ROLE: (ROLE, BARRED),
     ROSTER_CHANGED: (ROLE, BARRED),
@@ -96,17 +95,17 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
     # Only a change leaves an entry in the audit log.
     entries = [each for each in later.get_all(AUDIT_LOG).values() if each.time > forked_at]
     addresses = {address for entry in entries for address in _changed_by(entry, settings, later)}
-    locked = _changed_passwords(original, attempt)
-    # A reset removes the e-mail address and the linked identity, since they may be an intruder's.
-    addresses.update(_addresses(EMAIL, locked, settings), _addresses(LINKED_IDENTITY, locked, settings))
-    for setting in BANNED, BLOCKED, ERASED:
-        addresses.update(_addresses(setting, later.by_subject(setting), later))
     # A name may be a user's on one board, and a channel's on the other.
     ambiguous = {
         name
         for name, head in attempt.streams.items()
         if original.streams.get(name, head).kind is not head.kind
     }
+    locked = _changed_passwords(original, attempt) - ambiguous
+    # A reset removes the e-mail address and the linked identity, since they may be an intruder's.
+    addresses.update(_addresses(EMAIL, locked, settings), _addresses(LINKED_IDENTITY, locked, settings))
+    for setting in BANNED, BLOCKED, ERASED:
+        addresses.update(_addresses(setting, later.by_subject(setting), later))
     for setting, subject, which in sorted(each for each in addresses if ambiguous.isdisjoint(each[1:])):
         merge = Merge.EITHER if setting in _MARKS else RULES[setting].merge
         merged = merge_values(
@@ -115,6 +114,7 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
         settings.set(setting, subject, which, merged)
     for channel in sorted({each.channel for each in entries if each.action == REMOVED}):
         settings.set(REMOVED, channel, "", True)  # The attempt lacks this mark if the name is in use again.
+    _add_imported_users(settings, original, attempt)
     for user in sorted(locked):
         # This differs from every real verifier, so the merge locks the account.
         settings.set(PASSWORD, user, "", b"changed")
@@ -131,6 +131,12 @@ def add_attempt(original: LaterBoard, attempt: LaterBoard, forked_at: float) -> 
         settings=settings,
         changed_posts=_latest_changes(original, attempt),
     )
+
+
+def _add_imported_users(settings: BoardSettings, original: LaterBoard, attempt: LaterBoard) -> None:
+    """Mark the users whom only the attempt has imported, so that the merge keeps its guests and bots."""
+    for user in sorted(attempt.settings.by_subject(IMPORTED_USER).keys() - original.streams.keys()):
+        settings.set(IMPORTED_USER, user, "", attempt.settings.get(IMPORTED_USER, user))
 
 
 def _addresses(setting: AnySetting, subjects: Iterable[str], *boards: BoardSettings) -> Iterator[Address]:
@@ -151,6 +157,9 @@ def _changed_by(entry: AuditEntry, original: BoardSettings, attempt: BoardSettin
     if entry.action in (HANDLE, IN_HANDLE):  # These entries have the handle's name in place of a user's.
         for board in original, attempt:
             yield from ((IN_HANDLE, user, entry.whom) for user in board.handles.people_in(entry.whom))
+    if entry.action == PRIVATE and entry.value:
+        # The owner saw who stays in the channel. People who joined only on the original board must not.
+        yield from _addresses(ROLE, [entry.channel], original, attempt)
     if entry.action == GUEST and entry.value:  # A new guest leaves these channels without further entries.
         yield from ((ROLE, channel, entry.whom) for channel in self_service_memberships(original, entry.whom))
     # These actions also revoke the bots' tokens, webhooks and links that a user has created.
