@@ -46,8 +46,13 @@ class ProfileTests(SchoolCase):
         self.check_screen(omar, "set-away")
         omar.confirm()
 
+        def suggested_details():
+            # An open list isn't redrawn when a profile arrives, which may take a second. A click renews it.
+            head.find("#text").click()
+            return [each.text for each in head.find_all("#names small")]
+
         head.find("#text").send_keys("@om")
-        head.expect_text("#names small").to_equal("Away · <b>Auditor</b>")
+        head.expect(suggested_details).to_equal(["Away · <b>Auditor</b>"])
         self.check_screen(head, "profile-suggestion")
         head.find("#text").send_keys(Keys.ENTER)
         head.expect_text("#mention-hint").to_match("Omar Haddad.* is away until .*day")
