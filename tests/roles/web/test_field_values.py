@@ -74,8 +74,14 @@ class EveryFieldTests(WebTestCase):
             if get_origin(kind) is tuple and (items := LISTS.get(get_args(kind)))
         ]
         self.assertGreater(len(lists), 15)
-        needed = {"set": {"setting": "private", "value": True}, "create_link": {"guest": True}}
-        for operation, valid, field, items in lists:
+        needed = {
+            "set": {"setting": "private", "value": True},
+            "create_link": {"guest": True},
+            "reschedule": {"at": 2_000_000_000, "time_zone": "UTC"},
+        }
+        words = {("set_profile", "remove"): ["about", "photo"]}  # This list takes only certain words.
+        for operation, valid, field, any_items in lists:
+            items = words.get((operation, field), any_items)
             fields = valid | needed.get(operation, {}) | {field: items}
             self.assertNotIn(self.outcome(operation, fields, field, items), ("refused", "ignored"), fields)
             as_json = self.board.seen[-1].request
