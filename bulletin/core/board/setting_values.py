@@ -26,7 +26,7 @@ NOT_RENEWABLE: Final = 0.0
 
 
 class StoredProfile(NamedTuple):
-    """What a person has chosen to show. Read it with :mod:`bulletin.core.board.access.profiles`."""
+    """A user's optional profile fields. Read them with :mod:`bulletin.core.board.access.profiles`."""
 
     about: str = ""
     time_zone: str = ""

@@ -153,7 +153,7 @@ def _unimported_details(user: Node) -> list[Omission]:
 
 
 class _Audience(IntEnum):
-    """Who could read a conversation, from the widest to the narrowest."""
+    """A conversation's visibility in Slack, from the widest to the narrowest."""
 
     PUBLIC = auto()
     PRIVATE = auto()

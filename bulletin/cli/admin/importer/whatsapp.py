@@ -145,7 +145,7 @@ class WhatsAppChat:
         self._people: Final[dict[str, Person]] = {}
         self._by_identity: Final[dict[str, Person]] = {}
         self.members: Final = ChatMembers(self._by_identity)
-        """Who is still in the chat. This is complete once `date_orders` has read the whole file."""
+        """The chat's current members. The list is complete once `date_orders` has read the whole file."""
         folder = path[: path.rfind("/") + 1]
         # Anybody in the chat can name a file. WhatsApp writes neither subfolders nor hidden files, so these are not its own.
         self._files: Final = {
