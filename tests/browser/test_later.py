@@ -16,8 +16,9 @@ PASSWORD = "segredo1"
 PHONE = (360, 700)
 ZONE = "Europe/Berlin"
 FIRST, PROBLEM, WAITING = "[data-key='post 1']", "#question .error", "#scheduled-posts li"
-SET_TIME = """const field = document.querySelector('#question [type=datetime-local]');
-    field.value = arguments[0]; field.dispatchEvent(new Event('input', {bubbles: true}))"""
+TIME = "#question [type=datetime-local]"
+SET_VALUE = """const [field, value] = arguments;
+    field.value = value; field.dispatchEvent(new Event('input', {bubbles: true}))"""
 FETCH_TEXT = "return fetch(arguments[0].href).then((response) => response.text())"
 HOLD_FIRST_SAVED_REPLY = """
     const original = window.fetch;
@@ -132,7 +133,7 @@ class LaterTests(BrowserCase):
         ana.find("#question .tick input").click()
         problems = set()
         for value in ("2020-01-06T08:00", skipped_time()):
-            ana.run(SET_TIME, value)
+            ana.run(SET_VALUE, ana.find(TIME), value)
             ana.confirm()
             problems.add(ana.find(PROBLEM).text)
         self.assertEqual((len(problems), self.scheduled()), (2, []))
@@ -330,7 +331,7 @@ class LaterTests(BrowserCase):
         ana = self.ana()
         ana.find("#text").send_keys("Stand-up")
         ana.find("#send-later").click()
-        ana.run(SET_TIME, f"{monday - timedelta(days=1):%Y-%m-%dT%H:%M}")
+        ana.run(SET_VALUE, ana.find(TIME), f"{monday - timedelta(days=1):%Y-%m-%dT%H:%M}")
         ana.find("#question .tick input").click()
         tap_days("71234")  # The date has ticked Sunday.
         self.confirm(ana)
@@ -340,7 +341,7 @@ class LaterTests(BrowserCase):
         ana.find("#composer .scheduled").click()
         ana.find(f"{WAITING} [name=edit]").click()
         ana.expect_value("#question [name=zone]").to_equal(ZONE)
-        ana.expect_value("#question [type=datetime-local]").to_equal(f"{monday:%Y-%m-%dT%H:%M}")
+        ana.expect_value(TIME).to_equal(f"{monday:%Y-%m-%dT%H:%M}")
         tap_days("5")
         self.check_screen(ana, "series-in-another-zone")
         self.confirm(ana)
@@ -438,8 +439,8 @@ class LaterTests(BrowserCase):
         ana = self.ana()
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "salaries.txt")
         file.write_text("The wrong file")
+        ana.find("#text").send_keys("The agenda")  # Unlike the hidden file input, this waits for the channel.
         ana.find_all("#files")[0].send_keys(str(file))
-        ana.find("#text").send_keys("The agenda")
         ana.find("#send-later").click()
         self.confirm(ana)
         self.go(ana, "#@")
