@@ -13,7 +13,7 @@ def add_guest_data(people, administrator):
     people.notes["guests"] = True
     people.write("ana", "channel", channel=HOST_CHANNEL)
     people.write("ana", "publish", channel=HOST_CHANNEL, message="Bem-vinda")
-    with _invite_only(people, administrator):
+    with invite_only(people, administrator):
         access = {"guest": True, "channels": [HOST_CHANNEL], "guest_until": time.time() + TEN_YEARS_SECONDS}
         people.write_unnoted(administrator, "create_link", kind="invite", key=GUEST_KEY, days=365, **access)
         people.add_account(GUEST, invite=GUEST_KEY)
@@ -29,15 +29,15 @@ def add_guest_data(people, administrator):
 
 
 @contextmanager
-def _invite_only(people, administrator):
-    """Only such a board has guests, but the sample user without a password needs an open one."""
+def invite_only(people, administrator):
+    """Only such a board has guests and profiles, but the sample user without a password needs an open one."""
     people.write_unnoted(administrator, "set", setting="politica", value="convite")
     yield
     people.write_unnoted(administrator, "set", setting="politica", value="aberto")
 
 
 def observe_guest_data(people, administrator):
-    with _invite_only(people, administrator):
+    with invite_only(people, administrator):
         return {
             "channels": people.call(GUEST, "channels")["channels"],
             "own channel": people.history(GUEST, channel=HOST_CHANNEL),

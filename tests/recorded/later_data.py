@@ -30,16 +30,16 @@ def add_later_data(people):
     people.write_unnoted(AUTHOR, "upload", file=WAITING_FILE, size=3, part=1, data="eHl6")
     files = [{"id": WAITING_FILE, "name": "pauta.txt"}]
     people.write_unnoted(AUTHOR, "schedule", message="A pauta", at=next_year + 60, files=files, **HERE)
-    _add_stopped_series(people)
+    add_stopped_series(people, AUTHOR, "semanal", weekly=True)
 
 
-def _add_stopped_series(people):
-    there = {"channel": "semanal"}
-    people.write(AUTHOR, "channel", **there)
-    weekly = {"at": time.time() + 5, "weekly": True, "time_zone": "America/Sao_Paulo"}
-    people.write_unnoted(AUTHOR, "schedule", message="Bom dia", **weekly, **there)
-    people.write_unnoted(AUTHOR, "set", setting="arquivado", value=True, **there)
-    until(lambda: people.history(AUTHOR, user=AUTHOR), "the author is told that the post has stopped", 60)
+def add_stopped_series(people, author, channel, **repetition):
+    """Schedule a series in a new channel, and archive that. A series that ran would change the recording."""
+    people.write(author, "channel", channel=channel)
+    series = {"at": time.time() + 5, "time_zone": "America/Sao_Paulo", **repetition}
+    people.write_unnoted(author, "schedule", channel=channel, message="Bom dia", **series)
+    people.write_unnoted(author, "set", channel=channel, setting="arquivado", value=True)
+    until(lambda: people.history(author, user=author), "the author is told that the post has stopped", 60)
 
 
 def observe_later_data(people):

@@ -52,6 +52,7 @@ from tests.recorded.sample_data import (
 )
 from tests.recorded.school_data import add_school_data
 from tests.recorded.stored_settings import required_settings
+from tests.recorded.team_data import PERIOD_DAYS, add_team_data
 from tests.support.smtp_server import SmtpServer
 
 EXCLUDED_FILES = ("control", "lock", "ballast", "logs")
@@ -110,6 +111,10 @@ class Recorder:
             if level >= 26:
                 add_later_data(people)
                 add_guest_data(people, ADMINISTRATOR)
+            if level >= 27:
+                add_team_data(people, ADMINISTRATOR)
+                for kind in "private", "channels":
+                    self.admin(board, "expire", kind, PERIOD_DAYS, "--yes")
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()

@@ -22,6 +22,7 @@ from tests.recorded.later_data import observe_later_data
 from tests.recorded.question_data import observe_question_data
 from tests.recorded.safety_data import observe_safety_data
 from tests.recorded.school_data import observe_school_data
+from tests.recorded.team_data import observe_team_data
 
 TIMEOUT_SECONDS = 60.0
 LIFETIME_DAYS = 3650
@@ -334,6 +335,8 @@ class SampleUsers:
             seen["later"] = observe_later_data(self)
         if "guests" in self.notes:
             seen["guests"] = observe_guest_data(self, ADMINISTRATOR)
+        if "team" in self.notes:
+            seen["team"] = observe_team_data(self, ADMINISTRATOR)
         # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]

@@ -38,6 +38,7 @@ VERSIONS = (
     "format-24",
     "format-25",
     "format-26",
+    "format-27",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
