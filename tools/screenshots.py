@@ -18,8 +18,9 @@ from tests.browser.driver import Person, WebRole
 from tests.equipment.torture.cluster import ProcessCluster
 from tests.support import busy_week
 from tools.sample_class import ENGLISH, PASSWORD, PORTUGUESE, TEACHER, School
+from tools.sample_company import grow_into_company
 
-COMPUTER, PHONE = (1200, 640), (360, 640)
+COMPUTER, TALL_COMPUTER, PHONE = (1200, 640), (1200, 800), (360, 640)
 SCALE = 1.5
 PUBLIC_URL = "https://board.example.org"
 MISSED_POSTS = 7
@@ -167,11 +168,13 @@ def show_busy_week(directory):
         cleanup.callback(board.destroy)
         page = WebRole(board)
         board.start()
-        busy_week.BusyWeek(board, page)
-        reader = Photographer(page, busy_week.READER, ENGLISH, COMPUTER, directory)
+        grow_into_company(busy_week.BusyWeek(board, page))
+        reader = Photographer(page, busy_week.READER, ENGLISH, TALL_COMPUTER, directory)
         cleanup.callback(reader.quit)
         reader.log_in_with_password(busy_week.PASSWORD, f"/#{busy_week.CHANNEL}")
+        reader.click("#browse-offer .icon")
         reader.find(".thread-line")
+        reader.find(".post .face img")
         reader.save("team")
 
 
