@@ -67,7 +67,7 @@ function channelTicks(board, channels) {
  * later role would count as joining, which marks the channel's posts as read.
  * @param {Admin} admin
  * @param {Set<string>} forEverybody
- * @param {HTMLElement} progress
+ * @param {Text} progress
  */
 async function applyChoice(admin, forEverybody, progress) {
   const { user, account: { board } } = admin;
@@ -93,11 +93,11 @@ async function applyChoice(admin, forEverybody, progress) {
 async function askForChannels(admin) {
   const { board } = admin.account;
   const { field, chosen } = channelTicks(board, await fetchPublicChannels());
-  const progress = element('p', { className: 'muted' });
+  const progress = new Text(); // Replacing a paragraph's text node would restyle every checkbox.
   question({
     title: say(board.hasJoining ? 'title' : 'onQuestion'),
     help: say(board.hasJoining ? 'changeHelp' : 'onHelp'),
-    details: [field, progress],
+    details: [field, element('p', { className: 'muted' }, progress)],
     button: board.hasJoining ? sayCommon('save') : say('switchOn'),
     send: () => admin.withoutReloads(() => applyChoice(admin, chosen(), progress)),
     focusesCancel: true,

@@ -58,7 +58,7 @@ export class ThreadPane {
       { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
       say(FILTERS[view][0])),
   );
-  #start = element('a', { id: 'threads-new' }, icon(PLUS), element('span'));
+  #start = element('a', { id: 'threads-new' }, icon(PLUS), element('span', { className: 'caption' }));
   #allRead = element('button', {
     type: 'button', id: 'threads-read', className: 'plain icon', hidden: true,
     title: say('markRead'), 'aria-label': say('markRead'), onclick: () => this.#markAllRead(),
