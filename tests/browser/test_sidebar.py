@@ -67,6 +67,30 @@ class SidebarTests(BrowserCase):
         laptop.find("#filter").send_keys("project")
         laptop.expect(lambda: laptop.run(IS_IN_SIGHT, laptop.find("#channels a"))).to_be_true()
 
+    def test_far_rows_of_a_long_list_come_into_sight_and_reach_screen_readers(self):
+        for number in range(120):
+            self.act(
+                "bia", "channel", channel=f"topic-{number:03}" + "-with-a-name-that-wraps" * (number % 2)
+            )
+        self.act("bia", "publish", channel="topic-118", message="@ana look")
+        ana = self.log_in("ana", "/#topic-070")
+
+        def expect_in_sight(channel):
+            row = f"#channels [href='#{channel}']"
+            ana.expect(lambda: ana.run(IS_IN_SIGHT, ana.find_all(row)[0])).to_remain(True)
+
+        expect_in_sight("topic-070")
+        # With `content-visibility`, far rows would be cheaper to restyle, but missing from this tree.
+        nodes = ana.driver.execute_cdp_cmd("Accessibility.getFullAXTree", {})["nodes"]
+        self.assertIn("topic-110", [node.get("name", {}).get("value") for node in nodes])
+        ana.find("#unread-below").click()
+        expect_in_sight("topic-118")
+        self.check_screen(ana, "long-sidebar")
+        ana.set_viewport(*PHONE)
+        ana.open("/#topic-020")
+        ana.find("#menu").click()
+        expect_in_sight("topic-020")
+
     def test_long_space_lists_its_channels_vertically_and_has_a_queue_on_a_teams_board(self):
         channels = [
             {"title": "Announcements", "kind": "announcements"},
