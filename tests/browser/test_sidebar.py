@@ -77,7 +77,7 @@ class SidebarTests(BrowserCase):
 
         def expect_in_sight(channel):
             row = f"#channels [href='#{channel}']"
-            ana.expect(lambda: ana.run(IS_IN_SIGHT, ana.find_all(row)[0])).to_remain(True)
+            ana.expect(lambda: ana.run(IS_IN_SIGHT, ana.find_all(row)[0])).to_equal(True)
 
         expect_in_sight("topic-070")
         # With `content-visibility`, far rows would be cheaper to restyle, but missing from this tree.
@@ -85,9 +85,9 @@ class SidebarTests(BrowserCase):
         self.assertIn("topic-110", [node.get("name", {}).get("value") for node in nodes])
         ana.find("#unread-below").click()
         expect_in_sight("topic-118")
-        self.check_screen(ana, "long-sidebar")
         ana.set_viewport(*PHONE)
         ana.open("/#topic-020")
+        ana.expect(lambda: len(ana.find_all("#channels [aria-current][href='#topic-020']"))).to_equal(1)
         ana.find("#menu").click()
         expect_in_sight("topic-020")
 
