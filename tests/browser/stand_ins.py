@@ -43,3 +43,12 @@ HOLD_SHORT_TIMEOUTS = """
     };
 """
 """Holds back delayed redraws, until the test calls ``releaseTimeouts()``."""
+
+HOLD_OPERATION = """{
+    const [send, released] = [fetch, new Promise((resolve) => (window.release = resolve))];
+    window.fetch = async (url, options) => {
+        if (String(url).includes('api/%s')) await released;
+        return send(url, options);
+    };
+}"""
+"""Delays an operation. ``release()`` lets the last one pass that was delayed in this way."""

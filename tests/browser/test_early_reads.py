@@ -3,6 +3,7 @@
 from tests.browser.base import SAVE_NOW, STORED, BrowserCase
 from tests.browser.page_contents import IN_VIEW
 from tests.browser.relay import Relay
+from tests.browser.stand_ins import HOLD_OPERATION
 
 WATCH_FOR_INSULT = """
     new MutationObserver(() => {
@@ -10,14 +11,6 @@ WATCH_FOR_INSULT = """
     }).observe(document, { childList: true, subtree: true });
 """
 """Notes whether the text was ever shown."""
-HOLD = """{
-    const [send, released] = [fetch, new Promise((resolve) => (window.release = resolve))];
-    window.fetch = async (url, options) => {
-        if (String(url).includes('api/%s')) await released;
-        return send(url, options);
-    };
-}"""
-"""Delays an operation. ``release()`` lets the last one pass that was delayed in this way."""
 REPLACE_SETTINGS = """{
     const send = fetch;
     const isOwnSettings = (url) => String(url).includes('api/settings') && String(url).includes('mine');
@@ -92,7 +85,7 @@ class EarlyReadTests(BrowserCase):
         for seq in range(3, 120):
             self.write("bia", "publish", channel="geral", message=f"post {seq}")
         self.write("ana", "set", setting="lido", which="geral", value=115)
-        self.come_back(PLAIN_HTTP + HOLD % "history")
+        self.come_back(PLAIN_HTTP + HOLD_OPERATION % "history")
         self.release_after("unread")
         self.ana.wait_until_idle()
         self.ana.expect(lambda: self.ana.run(IN_VIEW)).to_contain("post 116")
@@ -102,7 +95,7 @@ class EarlyReadTests(BrowserCase):
         for seq in range(3, 70):
             self.write("bia", "publish", channel="geral", message=f"post {seq}")
         self.write("ana", "set", setting="lido", which="geral", value=65)
-        self.come_back(HOLD % "unread")
+        self.come_back(HOLD_OPERATION % "unread")
         self.ana.find("#channels a")  # from the copy
         self.release_after("history")
         self.ana.wait_until_idle()
@@ -112,7 +105,9 @@ class EarlyReadTests(BrowserCase):
         self.visit()
         self.block()
         # Posts don't need the counts, so those never come.
-        self.come_back(PLAIN_HTTP + WATCH_FOR_INSULT + HOLD % "unread" + HOLD % "settings")
+        self.come_back(
+            PLAIN_HTTP + WATCH_FOR_INSULT + HOLD_OPERATION % "unread" + HOLD_OPERATION % "settings"
+        )
         self.release_after("history")
         self.ana.find(".folded-post")
         self.assertIs(self.ana.run("return window.sawInsult"), False)
@@ -140,7 +135,7 @@ class EarlyReadTests(BrowserCase):
         self.visit()
         self.block()
         self.write("bia", "report", channel="geral", seq=2, reason="ofensa")
-        self.come_back(HOLD % "settings", "/#/reports")
+        self.come_back(HOLD_OPERATION % "settings", "/#/reports")
         self.release_after("reports")
         self.ana.find("#reports summary")
 
@@ -156,7 +151,7 @@ class EarlyReadTests(BrowserCase):
 
     def test_slow_first_load_leaves_the_focus_in_the_search(self):
         ana = self.ana
-        self.come_back(HOLD % "unread")
+        self.come_back(HOLD_OPERATION % "unread")
         ana.log_in_with_password("segredos", "/#geral")
         ana.find("#search-open").click()
         ana.press("bom")

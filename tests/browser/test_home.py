@@ -8,6 +8,7 @@ from tests.browser.base import SAVE_NOW, STORED, BrowserCase
 from tests.browser.gestures import DROP_NAMED_FILE
 from tests.browser.page_contents import REQUESTS, wait_for_texts
 from tests.browser.relay import Relay
+from tests.browser.stand_ins import HOLD_OPERATION
 
 PHONE, PASSWORD = (360, 700), "segredo1"
 NAMES = {"marta": "Marta Lima", "bia": "Beatriz Souza", "jp": "João Pedro Araújo"}
@@ -249,6 +250,18 @@ class HomeTests(BrowserCase):
         pupil.find("#home[aria-busy=false]")
         pupil.expect_text(ANNOUNCED).to_contain("Antigo")
         pupil.expect_text("#home").not_to_contain("Novo\n")
+
+    def test_a_first_visit_shows_no_count_that_an_announcement_would_replace_under_a_finger(self):
+        self.create_class("fis")
+        self.act("marta", "publish", channel="fis", message="Para sexta")
+        pupil = self.person("bia", size=PHONE)
+        pupil.inject(HOLD_OPERATION % "find_people")
+        pupil.log_in_with_password(PASSWORD)
+        pupil.find("#home")
+        pupil.expect_all("#home-open .count:not([hidden])").to_be_true()
+        self.assertEqual(pupil.find_all("#home li"), [])
+        pupil.run("release()")
+        wait_for_texts(pupil, ANNOUNCED, ["Para sexta"])
 
     def test_a_bar_does_not_push_a_linked_announcement_off_a_slow_phone(self):
         self.create_class("fis")

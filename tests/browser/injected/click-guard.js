@@ -26,8 +26,13 @@ window.guardClick = (element) => {
     addEventListener(type, inspect, { capture: true, signal: guard.signal });
   }
   // A press causes these events, and they bubble up here after the page has handled them.
+  // A redraw may move the focus too, but its events have no input device.
+  /** @param {Event & {sourceCapabilities?: object}} event */
+  const checkPlace = ({ sourceCapabilities: device }) => {
+    if (device) hasPressMovedIt = place() !== placeAtPress;
+  };
   for (const type of ['mousedown', 'focusout', 'focusin']) {
-    addEventListener(type, () => (hasPressMovedIt = place() !== placeAtPress), { signal: guard.signal });
+    addEventListener(type, checkPlace, { signal: guard.signal });
   }
   return () => {
     guard.abort();

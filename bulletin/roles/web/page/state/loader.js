@@ -89,7 +89,7 @@ export class Loader {
     const { store, follower } = this;
     follower.afterNextBatch = this.reloadSoon; // no event repairs a stale reply
     if (this.#hasTriedLocalLoad) return;
-    this.#hasTriedLocalLoad = true;
+    this.#hasTriedLocalLoad = store.hasFallback = true;
     follower
       .inTurn(async () => store.isLoaded || Promise.all([this.#loadLists(), loadNearPeople(store)]))
       .catch(ignoreRefusal);

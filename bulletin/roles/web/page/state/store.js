@@ -37,6 +37,8 @@ export class Store {
   ready = false;
   /** Whether everything has come from the board. */
   isLoaded = false;
+  /** Whether the offline copy, or a load without a cursor, has had to stand in for the real load. */
+  hasFallback = false;
   /** @type {AccountSettings} */
   settings = {};
   /** @type {Map<string, number>} The last post of each channel that the user may read. */
@@ -295,7 +297,7 @@ export class Store {
     else this.unread.restore(unread);
     if (this.hasSettings) this.setSettings(settings); // also hides the channels that the user has lost since
     this.dropExpired();
-    this.ready = true;
+    this.ready = this.hasFallback = true;
     for (const event of /** @type {const} */ (['settings', 'channels'])) this.signal({ event });
   }
 

@@ -178,8 +178,9 @@ export class Home {
     this.#notice.hidden = !status;
     this.#refresh.hidden = !(isOutdated || isCut) || this.#isOffline;
     // Until a list's reply has come, counts in its place would only flash.
+    const mayNeverLoad = board.isOffline || (board.hasFallback && !board.isLoaded);
     const [hasSpaces, hasMentions] = lists.map((rows) =>
-      board.ready && Boolean(rows.isLoaded || rows.failure || board.isOffline || !board.isLoaded));
+      board.ready && Boolean(rows.isLoaded || rows.failure || mayNeverLoad));
     this.#node.setAttribute('aria-busy', `${!hasSpaces || !hasMentions}`);
     this.reports.show(board.settings.denuncias ? [reportsRow(board.settings.denuncias)] : []);
     if (!hasSpaces) return;
