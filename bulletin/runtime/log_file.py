@@ -93,14 +93,15 @@ class LogFile:
         for number in reversed(range(min(free, OLD_FILES_MAX) if self._is_bounded else free)):
             self._numbered(number).replace(self._numbered(number + 1))
         self._reopen(descriptor)
-        os.fchmod(descriptor, status.st_mode)  # a daemon's umask would lock out the log's readers
+        os.fchmod(descriptor, status.st_mode)  # keeps the readers that an operator has allowed
 
     def _numbered(self, number: int) -> Path:
         return self.path.with_name(f"{self.path.name}.{number}") if number else self.path
 
     def _open_path(self) -> int:
         self.path.parent.mkdir(exist_ok=True)
-        return os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o666)
+        # A log can name people and private spaces, so the machine's other users may not read a new one.
+        return os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
 
     def _reopen(self, descriptor: int) -> None:
         """Point the descriptor at the path's file. Its number stays valid for other threads that log."""

@@ -72,6 +72,11 @@ class ExplicitLogTests(SynchronousTestCase):
             self.assertEqual(target.stat().st_uid, os.getuid())
             self.path.unlink()
 
+    def test_only_its_owner_can_read_a_new_file(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        self.log("a")
+        self.assertEqual(self.path.stat().st_mode & 0o777, 0o600)
+
     def test_rotation_keeps_the_permissions(self):
         self.log("a")
         self.path.chmod(0o640)
