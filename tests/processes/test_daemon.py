@@ -204,6 +204,16 @@ class OperatorTests(SynchronousTestCase):
         self.wait_for(f"{logs}/board.log", "The board has stopped")
         self.assertNotIn("Restarting", (self.folder / logs / "board.log").read_text())
 
+    def test_other_users_cannot_read_the_logs_in_a_data_directory_that_the_operator_has_made(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        data = self.folder / "bulletin-data"
+        data.mkdir()
+        self.start("--umask=022", *self.board)
+        self.wait_for("bulletin-data/logs/board.log", "All roles are ready")
+        modes = {log.name: log.stat().st_mode & 0o777 for log in data.glob("logs/*")}
+        self.assertIn("server1.log", modes)
+        self.assertEqual(modes, dict.fromkeys(modes, 0o600))
+
     def test_logfile_follows_an_external_rotation(self):
         self.assertIn("own.log", self.start("--logfile=own.log", *self.broker))
         (self.folder / "own.log").rename(self.folder / "own.log.1")

@@ -86,10 +86,9 @@ def run_role(
         if not (variable == PASSWORD_VARIABLE and name.startswith("server")):
             del os.environ[variable]
     observer = logs.BoardLog(log)  # while standard output may still be the journal
-    log.parent.mkdir(exist_ok=True)
-    with log.open("ab") as file:
-        os.dup2(file.fileno(), 1)
-        os.dup2(file.fileno(), 2)
+    descriptor = observer.open()
+    os.dup2(descriptor, 1)
+    os.dup2(descriptor, 2)
     sys.stdout, sys.stderr = sys.__stdout__, sys.__stderr__
     # Imported modules hold references to the reactor and the log publisher, so reset both in place.
     vars(reactor).clear()
