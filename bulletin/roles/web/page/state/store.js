@@ -37,7 +37,10 @@ export class Store {
   ready = false;
   /** Whether everything has come from the board. */
   isLoaded = false;
-  /** Whether the offline copy, or a load without a cursor, has had to stand in for the real load. */
+  /**
+   * Whether the offline copy, or a load without a cursor, has had to stand in for the real load.
+   * It stays true after the real load.
+   */
   hasFallback = false;
   /** @type {AccountSettings} */
   settings = {};
