@@ -118,6 +118,7 @@ class Findings(Payload):
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     :param content: the content hash of the whole request, if its text is left out for the same reason.
     :param already_deleted: how many of ``posts`` were deleted before, and only join a bulk-deleted range.
+        For a scheduled reply that keeps its question waiting: 1 if that question was deleted.
     :param copy: the text of the post to report, its time, and whether a webhook wrote it. For a
         reminder: only its sentence with the link.
     """

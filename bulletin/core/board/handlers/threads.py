@@ -25,6 +25,7 @@ from bulletin.core.board.settings import (
     BY_ASKER,
     BY_STAFF,
     FOLLOWING,
+    LAST_DELETED,
     MARKED_UNREAD,
     PURPOSE,
     READ_POSITION,
@@ -253,6 +254,8 @@ def keep_waiting_after_reply(board: BoardState, actor: Actor, reply: Command) ->
     since.
     """
     settings, channel, root = board.settings, reply.target, actor.findings.thread
+    if actor.findings.already_deleted or root in (settings.get(LAST_DELETED, channel) or ()):
+        return  # nothing would ever remove the thread's value
     is_open = root > settings.posts.purged_seq(channel) and not settings.posts.is_resolved(channel, root)
     if is_open and _may_resolve(settings, actor, reply) and has_room_for(settings, actor.user):
         settings.set(WAITING, channel, str(root), board.last_seq(channel) + 1)

@@ -28,7 +28,7 @@ from bulletin.core.server.later.notes import Translator, unsent_note
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.writing.post_inspection import find_asker, find_replied_thread
+from bulletin.core.server.writing.post_inspection import find_replied_thread, inspect_question
 
 LATE_SECONDS: Final = 3600.0
 """A post that is later than this is not sent. A reminder is, however late."""
@@ -46,7 +46,7 @@ async def inspect_waiting(request: Request, board: StateMachine, post: WaitingPo
         return NO_FINDINGS
     found = await find_replied_thread(request, board, post.stream, post.reply) if post.reply else NO_FINDINGS
     if post.keeps_waiting and found.thread:
-        found = attrs.evolve(found, author=await find_asker(request, post.stream, found.thread))
+        found = await inspect_question(request, post.stream, found)
     if "@" not in post.text:
         return found
     mentions = find_mentions(post.text, board.names, REVISION_OF_LEVEL[board.level])

@@ -2,6 +2,8 @@
 
 from typing import Any, Final
 
+import attrs
+
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.command_rules import POST, Draft, Live, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
@@ -163,10 +165,13 @@ async def find_replied_thread(request: Request, board: StateMachine, channel: st
     return found
 
 
-async def find_asker(request: Request, channel: str, root: int) -> str:
-    """Return the user who began a thread under their name, or "" if there is none."""
-    post = await _read_post(request, StreamKind.CHANNEL, channel, root, ReadLevel.LOCAL)
-    return "" if post is None or post.auth in (AuthMethod.WEBHOOK, AuthMethod.ANONYMOUS) else post.user
+async def inspect_question(request: Request, channel: str, found: Findings) -> Findings:
+    """Add to a reply's findings who began the thread under their name, or that its first post is gone."""
+    post = await _read_post(request, StreamKind.CHANNEL, channel, found.thread, ReadLevel.LOCAL)
+    if post is None or post.deleted:
+        return attrs.evolve(found, already_deleted=1)
+    is_named = post.auth not in (AuthMethod.WEBHOOK, AuthMethod.ANONYMOUS)
+    return attrs.evolve(found, author=post.user if is_named else "")
 
 
 async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings:

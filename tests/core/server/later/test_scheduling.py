@@ -5,9 +5,9 @@ from zoneinfo import ZoneInfo
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.handlers import scheduling
+from bulletin.core.board.handlers import posts, scheduling
 from bulletin.core.board.handlers.dates import DAY
-from bulletin.core.board.settings import FILE
+from bulletin.core.board.settings import FILE, WAITING
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME
 from bulletin.core.notifications.weekly import next_time, wall_time_of
@@ -328,6 +328,22 @@ class KeepWaitingTests(LaterCase):
         self.done("resolve", **self.bia, **HERE, seq=1)
         self.skip_to(self.now + HOUR)
         self.assertEqual((self.posts()[-1], self.queue()), ("Vou ver", []))
+
+    def test_question_that_was_deleted_long_before_gets_no_state(self):
+        self.patch(posts, "LAST_DELETED_MAX", 0)
+        self.schedule(self.ana, "Vou ver", reply=1, keep_waiting=True)
+        self.done("delete", **self.bia, **HERE, seq=1)
+        self.skip_to(self.now + HOUR)
+        self.assertEqual((self.posts()[-1], dict(self.settings.get_all(WAITING, "sala"))), ("Vou ver", {}))
+
+    def test_question_whose_deletion_overtakes_the_reply_gets_no_state(self):
+        number = self.schedule(self.ana, "Vou ver", reply=1, keep_waiting=True)
+        calls = [
+            self.cluster.send("delete", **self.bia, **HERE, seq=1),
+            self.cluster.send("send_scheduled", **self.ana, number=number),
+        ]
+        self.cluster.until(lambda: all(call.answered_at for call in calls))
+        self.assertEqual((self.posts()[-1], dict(self.settings.get_all(WAITING, "sala"))), ("Vou ver", {}))
 
 
 class FileTests(LaterCase):
