@@ -41,9 +41,12 @@ def inspect_text(
     ):
         # The command must still be replicated: it may be a retry, and a retry must get the same refusal.
         copy = findings.copy and (_OMITTED_TEXT, *findings.copy[1:])
-        findings = attrs.evolve(findings, content=content_hash(command), copy=copy)
-        command = attrs.evolve(command, message=_OMITTED_TEXT, findings=findings.pack())
-    elif "@" in message:
+        without_text = attrs.evolve(findings, content=content_hash(command), copy=copy)
+        shortened = attrs.evolve(command, message=_OMITTED_TEXT, findings=without_text.pack())
+        # If the text itself causes the refusal, as by its size, then the state machine needs that text.
+        if not board.would_execute(shortened, payload, request.auth_method, without_text):
+            return shortened
+    if "@" in message:
         findings = _with_mentions(board, request, draft, findings, command.revision)
         command = attrs.evolve(command, findings=b"" if findings is NO_FINDINGS else findings.pack())
     return command

@@ -197,6 +197,18 @@ class RefusalTests(LaterCase):
         )
         self.assertEqual(self.reason("schedule", **self.ana, **new), "agenda_lotada")
 
+    def test_long_text_that_exceeds_the_accounts_bytes_is_refused_with_that_reason(self):
+        question = HERE | {"seq": self.done("publish", **self.ana, **HERE, message="prova")["seq"]}
+        text = "a" * (scheduling.BYTES_PER_USER_MAX // 5 - 100)
+        number, *_ = (self.schedule(self.bia, text) for _ in range(5))
+        later = {"at": self.now + HOUR}
+        for service, fields in (
+            ("schedule", HERE | later | {"message": text}),
+            ("reschedule", {"number": number, "message": text + "a" * 1000}),
+            ("remind", question | later | {"message": "a" * 500}),
+        ):
+            self.assertEqual(self.reason(service, **self.bia, **fields), "agendadas_demais", service)
+
     def test_post_that_is_refused_at_its_time_stops_and_its_author_is_told_once(self):
         self.change("papel", "membro", which="bia", **HERE)
         self.change("politica", "contas")
