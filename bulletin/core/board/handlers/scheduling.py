@@ -29,8 +29,9 @@ from bulletin.core.board.post_completion import complete_post
 from bulletin.core.board.setting_values import WaitingPost
 from bulletin.core.board.settings import SCHEDULED
 from bulletin.core.board.state import BoardState, CheckedState
+from bulletin.core.board.text.validation import check_length
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import KIB, MIB
+from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX, MIB
 from bulletin.core.value_class import value
 
 # Changing one of these needs a gate, and the refusals name them.
@@ -214,13 +215,18 @@ def _resumed(post: WaitingPost, actor: Actor, due: float) -> WaitingPost:
 
 
 def _edited_text(old: WaitingPost, actor: Actor, text: str) -> str:
-    """Return the text that an edit leaves. The reminder of a saved post keeps its link as the last line."""
+    """Return the text that an edit leaves. The reminder of a saved post keeps its link as the last line.
+
+    :raises Refusal: the text leaves no room for that link in a post.
+    """
     link = old.text.rpartition("\n")[2]
     # An edit before `Gate.REMINDERS_KEEP_LINKS` may have removed the link.
     has_link = old.about and _ENDS_WITH_LINK.search(link)
     if not (text and has_link and actor.revision >= Gate.REMINDERS_KEEP_LINKS):
         return text or old.text
-    return "\n".join([*(line for line in text.split("\n") if line != link), link])
+    note_lines = [line for line in text.split("\n") if line != link]
+    check_length("\n".join(note_lines), MESSAGE_BYTES_MAX - len(f"\n{link}".encode()), "message")
+    return "\n".join([*note_lines, link])
 
 
 def _changed(board: BoardState, actor: Actor, command: Command, change: WaitingPostChange) -> WaitingPost:

@@ -3,6 +3,7 @@
 from bulletin.core.board.handlers import saved_posts
 from bulletin.core.board.handlers.dates import DAY
 from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.limits import MESSAGE_BYTES_MAX
 from tests.core.server.later.case import HERE, HOUR, LaterCase
 
 
@@ -72,6 +73,16 @@ class SavedTests(LaterCase):
         ):
             self.done("reschedule", **self.bia, number=number, message=sent)
             self.assertEqual([each["message"] for each in self.waiting(self.bia)], [stored])
+
+    def test_edited_note_must_leave_room_for_the_reminders_link(self):
+        post = HERE | {"seq": self.say("prova")}
+        number = self.done("remind", **self.bia, **post, at=self.now + HOUR)["number"]
+        ending = "\nReminder: #sala/1"
+        longest = "a" * (MESSAGE_BYTES_MAX - len(ending))
+        self.done("reschedule", **self.bia, number=number, message=longest)
+        self.assertEqual(self.reason("reschedule", **self.bia, number=number, message=longest + "a"), "longo")
+        self.skip_to(self.now + HOUR)
+        self.assertEqual([note["message"] for note in self.notes(self.bia)], [longest + ending])
 
     def test_waiting_reminders_lose_an_erased_partners_name(self):
         self.say("oi", dst="bia")
