@@ -104,6 +104,7 @@ class Findings(Payload):
     :param anonymous_content: the content hash of the request as it was sent, if it had a token but named no user.
     :param author: the author of the post to edit, delete or resolve. It is empty if a webhook wrote the post under the
         requesting user's name, so that the user is not mistaken for the author.
+        For a scheduled reply that keeps its question waiting: the asker.
     :param has_secret: whether the request had that post's secret, and the secret had not expired.
     :param by_administrator: whether that post has an administrator's badge.
     :param is_hook: whether the request came to a webhook's URL, but with a login's token, as a legacy webhook's does.
@@ -118,7 +119,7 @@ class Findings(Payload):
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     :param content: the content hash of the whole request, if its text is left out for the same reason.
     :param already_deleted: how many of ``posts`` were deleted before, and only join a bulk-deleted range.
-        For a scheduled reply that keeps its question waiting: 1 if that question was deleted.
+        For a scheduled reply that keeps its question waiting: 1 if that question is gone.
     :param copy: the text of the post to report, its time, and whether a webhook wrote it. For a
         reminder: only its sentence with the link.
     """

@@ -393,7 +393,7 @@ def to_flat_fields(post: Post | Published) -> dict[str, Any]:
     elif post.message is None:
         del fields["message"]
     elif len(post.message) > _CHARACTERS_THAT_ALWAYS_FIT:
-        fields["message"] = _within_limit(post.message)
+        fields["message"] = within_limit(post.message)
     rare = _rare_values(post)
     if rare != _RARE_DEFAULT_VALUES:
         for (_, field), rare_value in zip(_RARE_FIELDS, rare, strict=True):
@@ -403,10 +403,11 @@ def to_flat_fields(post: Post | Published) -> dict[str, Any]:
     return fields
 
 
-def _within_limit(text: str) -> str:
+def within_limit(text: str) -> str:
     """Visibly shorten a text that is over the limit, which clients would reject.
 
     Version 1.1.0 could store one. The excess is in its attachment lines, so the author's words are kept.
+    An erasure can also lengthen a reminder, by replacing the name in its link.
     """
     encoded = text.encode()
     if len(encoded) <= MESSAGE_BYTES_MAX:

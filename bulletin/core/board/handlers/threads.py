@@ -254,6 +254,7 @@ def keep_waiting_after_reply(board: BoardState, actor: Actor, reply: Command) ->
     since.
     """
     settings, channel, root = board.settings, reply.target, actor.findings.thread
+    # The finding covers the earlier deletions, and `LAST_DELETED` those that have overtaken the command.
     if actor.findings.already_deleted or root in (settings.get(LAST_DELETED, channel) or ()):
         return  # nothing would ever remove the thread's value
     is_open = root > settings.posts.purged_seq(channel) and not settings.posts.is_resolved(channel, root)

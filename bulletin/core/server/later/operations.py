@@ -29,6 +29,7 @@ from bulletin.core.server.reading.erased_conversation import mask_receiver
 from bulletin.core.server.reading.read_access import forbidden
 from bulletin.core.server.request_steps import IndexQuery, Read
 from bulletin.core.server.writing.post_inspection import catch_up_for_write, find_replied_thread, require_post
+from bulletin.core.wire.publications import within_limit
 
 
 class LaterOperations:
@@ -72,7 +73,7 @@ class LaterOperations:
             int(key),
             "" if post.inbox else post.stream,
             post.stream if post.inbox else "",
-            post.text,
+            within_limit(post.text),
             post.due,
             bool(post.weekly),
             zone_of(post.weekly),

@@ -22,7 +22,7 @@ from bulletin.core.operations.table import Write
 from bulletin.core.server.request_steps import Request
 
 UNCHECKED_TEXT_MAX: Final = 200
-"""A longer text is left out of the log if its command will be refused. Shorter ones aren't worth a check."""
+"""A longer text may be left out of the log if its command will be refused. Shorter ones aren't checked."""
 
 _OMITTED_TEXT: Final = "-"
 """It is not empty, because an edit without a text is a deletion."""
@@ -31,7 +31,7 @@ _OMITTED_TEXT: Final = "-"
 def inspect_text(
     board: StateMachine, request: Request, draft: Draft, command: Command, findings: Findings
 ) -> Command:
-    """Return a command without its long text if it will be refused, or else with the text's mentions."""
+    """Return a command without its long text if it is refused either way, or else with its mentions."""
     message, payload = draft.message, draft.payload
     if (
         (len(message) > UNCHECKED_TEXT_MAX or findings.copy)
@@ -43,7 +43,8 @@ def inspect_text(
         copy = findings.copy and (_OMITTED_TEXT, *findings.copy[1:])
         without_text = attrs.evolve(findings, content=content_hash(command), copy=copy)
         shortened = attrs.evolve(command, message=_OMITTED_TEXT, findings=without_text.pack())
-        # If the text itself causes the refusal, as by its size, then the state machine needs that text.
+        # Shorten it only if it is still refused. If the text causes the refusal, as by its size, the
+        # shortened command would pass its checks, and every attempt would end as a timeout.
         if not board.would_execute(shortened, payload, request.auth_method, without_text):
             return shortened
     if "@" in message:

@@ -96,6 +96,16 @@ class SavedTests(LaterCase):
         notes = [note["message"] for note in self.notes(self.ana) if "Responder" in note["message"]]
         self.assertEqual(["bia" in note for note in notes], [False, False])
 
+    def test_reminder_that_an_erasure_has_lengthened_is_listed_within_the_size_limit(self):
+        seq = self.say("oi", dst="bia")
+        number = self.done("remind", **self.ana, dst="bia", seq=seq, at=self.now + HOUR)["number"]
+        self.done("reschedule", **self.ana, number=number, message="#@bia/" * (MESSAGE_BYTES_MAX // 7))
+        while self.administer("erase_user", which="bia").get("more"):
+            pass
+        [text] = (post["message"] for post in self.waiting(self.ana))
+        self.assertNotIn("bia", text)
+        self.assertLessEqual(len(text.encode()), MESSAGE_BYTES_MAX)
+
     def test_those_with_a_reminder_are_listed_without_the_others(self):
         for text in "um", "dois", "três", "quatro":
             self.done("save", **self.bia, **HERE, seq=self.say(text))
