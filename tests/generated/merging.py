@@ -169,6 +169,9 @@ def _check_access(restored, backup, later, time):
     # Nobody can log in to a locked account, so its rights matter only after a reset.
     locked = {user for user in users if _verifier(restored, user) != _verifier(later, user)}
     rights = {each for each in rights if each[0] not in locked or each[1] is AuthMethod.UNAUTHENTICATED}
+    # A webhook occupies its name only while it exists. If a restore loses it, the name can post again.
+    freed = later.settings.webhooks.names - restored.settings.webhooks.names
+    rights -= {each for each in rights if each[0] in freed and each[1] is AuthMethod.UNAUTHENTICATED}
     for name, board in ("backup", backup), ("later board", later):
         excess = (rights - board.rights(users, channels, time)) | (restored.keys(time) - board.keys(time))
         assert not excess, f"the {name} forbids {sorted(map(str, excess))[:5]}"

@@ -489,6 +489,12 @@ class PeopleTests(RestoreCase):
         self.set("root", "banido", which="ana", keep_webhooks=True)
         self.assertEqual(len(self.restore().settings.get_all(WEBHOOK, "forum")), 1)
 
+    def test_name_is_free_again_without_the_later_webhook_that_took_it(self):
+        self.do("alerta", "login")
+        self.back_up()
+        self.do("ana", "create_webhook", channel="forum", name="alerta", key=key("alerta"))
+        self.assertFalse(self.restore().settings.webhooks.has_name("alerta"))
+
     def test_handover_of_the_board_is_reported(self):
         self.back_up()
         self.set("root", "administrador", which="ana")
