@@ -21,17 +21,21 @@ def first_login(user, key=""):
 
 class ComparisonCase(SynchronousTestCase):
     def compare(self, random_writes, seeds):
-        """Check that both refuse the same writes, and return the reasons of the refusals."""
+        """Check that both refuse the same writes, and return the reasons of the refusals.
+
+        A write is its user, its authentication, its draft and, if it needs them, the server's findings.
+        """
         reasons = set()
         for rng in map(Random, seeds):
             driver, model = Driver(StateMachine.empty(9, 99)), BoardModel(9, 99)
-            for number, (user, auth, draft) in enumerate(random_writes(rng)):
+            for number, (user, auth, draft, *findings) in enumerate(random_writes(rng)):
                 command = attrs.evolve(
                     login(str(number), user, auth=auth, salt=rng.randbytes(16), revision=REVISION),
                     kind=draft.rule.kind,
                     target=draft.target,
                     message=draft.message,
                     payload=draft.payload.pack() if draft.payload else b"",
+                    findings=findings[0].pack() if findings else b"",
                 )
                 answer = driver.answer(command)
                 self.assertIs(

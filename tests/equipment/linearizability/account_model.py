@@ -218,11 +218,16 @@ class Accounts:
     def _muted(self, user: str, channel: str, time: float) -> bool:
         return any((self.get("silenciado", where, user) or 0.0) > time for where in ("", channel))
 
-    def write_refusal(self, requester: Requester, command: Command) -> Code | None:
+    def write_refusal(
+        self, requester: Requester, command: Command, *, reviews_post: bool = False
+    ) -> Code | None:
         """Return the error code with which a write must be refused, or None if the requester may make it.
 
         This checks whether the requester may write under their user name, for example that they are
         authenticated and not muted.
+
+        :param reviews_post: whether the requester reviews a report of the post whose asker they look up.
+            They then need no access to its channel.
         """
         if requester.auth is AuthMethod.ADMINISTRATOR:
             return None
@@ -266,7 +271,7 @@ class Accounts:
         if reveals or command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
             reader = requester.user if requester.is_authenticated else ""
             is_readable = _is_in_inbox(command) or self.can_read_channel(reader, command.target)
-            return None if is_readable else Code.FORBIDDEN
+            return None if is_readable or reviews_post else Code.FORBIDDEN
         return self._channel_refusal(requester, command)
 
     def _channel_refusal(self, requester: Requester, command: Command) -> Code | None:

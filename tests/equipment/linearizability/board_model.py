@@ -262,7 +262,8 @@ class BoardModel:
         )
 
     def _run(self, requester: Requester, command: Command) -> WriteOutcome:
-        refused = self.accounts.write_refusal(requester, command)
+        reviews_post = self._looks_up_reported_asker(requester, command)
+        refused = self.accounts.write_refusal(requester, command, reviews_post=reviews_post)
         if refused in (Code.MUTED, Code.FORBIDDEN) and self._deletes_own_post(requester, command):
             refused = None
         first_refusal = self._refusal_before_target(requester, command, refused)
@@ -573,6 +574,13 @@ class BoardModel:
             self.threads.follow(requester.user, (channel, seq), seq)
         self.threads.save_position(requester.user, (channel, seq), seq, only_higher=False)
         return WriteOutcome(seq=seq)
+
+    def _looks_up_reported_asker(self, requester: Requester, command: Command) -> bool:
+        """Return whether the command asks who wrote a post whose open report the requester reviews."""
+        if command.kind != CommandKind.REVEAL_ASKER:
+            return False
+        post = (command.target, AskerLookup.unpack(command.payload).seq)
+        return any(report.post == post for report in self._reports.seen_by(_owner(requester)))
 
     def _reveal_asker(self, requester: Requester, command: Command) -> WriteOutcome:
         if not self.accounts.moderates(requester, command.target):
