@@ -22,7 +22,9 @@ def random_writes(rng):
     for user in rng.sample(USERS[1:], QUESTIONS):
         yield user, user.encode(), POST_ANONYMOUSLY.draft(CHANNEL, AnonymousPost("", 0, []), "oi")
     for _ in range(100):
-        user, flag, seq = rng.choice(USERS), rng.choice((True, True, None)), rng.randint(1, QUESTIONS + 1)
+        user = rng.choice(USERS)
+        flag = rng.choice((True, True, None))  # None removes a setting.
+        seq = rng.randint(1, QUESTIONS + 1)  # The last one doesn't exist.
         by_operator = (
             draft_change("administrador", "", user, flag),
             draft_change("privado", CHANNEL, "", flag),

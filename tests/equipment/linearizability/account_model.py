@@ -271,7 +271,7 @@ class Accounts:
         if reveals or command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD, CommandKind.REPORT):
             reader = requester.user if requester.is_authenticated else ""
             is_readable = _is_in_inbox(command) or self.can_read_channel(reader, command.target)
-            return None if is_readable or reviews_post else Code.FORBIDDEN
+            return None if is_readable or (reveals and reviews_post) else Code.FORBIDDEN
         return self._channel_refusal(requester, command)
 
     def _channel_refusal(self, requester: Requester, command: Command) -> Code | None:

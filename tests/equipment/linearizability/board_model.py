@@ -262,7 +262,7 @@ class BoardModel:
         )
 
     def _run(self, requester: Requester, command: Command) -> WriteOutcome:
-        reviews_post = self._looks_up_reported_asker(requester, command)
+        reviews_post = self._looks_up_reviewed_post(requester, command)
         refused = self.accounts.write_refusal(requester, command, reviews_post=reviews_post)
         if refused in (Code.MUTED, Code.FORBIDDEN) and self._deletes_own_post(requester, command):
             refused = None
@@ -575,7 +575,7 @@ class BoardModel:
         self.threads.save_position(requester.user, (channel, seq), seq, only_higher=False)
         return WriteOutcome(seq=seq)
 
-    def _looks_up_reported_asker(self, requester: Requester, command: Command) -> bool:
+    def _looks_up_reviewed_post(self, requester: Requester, command: Command) -> bool:
         """Return whether the command asks who wrote a post whose open report the requester reviews."""
         if command.kind != CommandKind.REVEAL_ASKER:
             return False

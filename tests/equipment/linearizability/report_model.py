@@ -1,4 +1,7 @@
-"""The model of reports: where they go, and who may see and close them. It omits bots and webhooks."""
+"""The model of reports: where they go, and who may see and close them.
+
+It omits bots, webhooks and kept reports.
+"""
 
 from typing import Final
 
